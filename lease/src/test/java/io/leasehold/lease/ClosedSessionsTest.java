@@ -11,9 +11,9 @@ import io.leasehold.testkit.CallStorm;
 import io.leasehold.testkit.RunSeed;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -41,7 +41,7 @@ final class ClosedSessionsTest implements RunSeed.Reported {
                 .confinedType(Batch.class)
                 .argument(RemoteAddress.class, (chance, _) -> memory.plus(chance.nextInt(BYTES)))
                 .argument(LeaseRequest.class, (chance, _) -> request(memory, chance))
-                .argument(List.class, (chance, _) -> List.of(request(memory, chance), request(memory, chance)))
+                .argument(Lease[].class, (_, pool) -> Stream.generate(() -> pool.any(Lease.class)).limit(128).toArray(Lease[]::new))
                 .argument(Placement.class, (_, _) -> new Placement.Anywhere())
                 .argument(MemorySegment.class, (chance, _) -> MemorySegment.ofArray(new byte[chance.nextInt(64)]))
                 .argument(String.class, (chance, _) -> "name " + chance.nextInt(4))

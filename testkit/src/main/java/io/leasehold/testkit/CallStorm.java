@@ -3,6 +3,8 @@ package io.leasehold.testkit;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
+import java.lang.reflect.Parameter;
+import java.lang.reflect.ParameterizedType;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -28,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// ```java
 /// new CallStorm(seed, e -> e instanceof RdmaException)
-///         .types(RdmaDevice.class, QueuePair.class).confined(SendBatch.class)
+///         .type(RdmaDevice.class).type(QueuePair.class).confinedType(SendBatch.class)
 ///         .argument(EndpointAddress.class, (chance, pool) -> address)
 ///         .with(RdmaDevice.class, device).blow(4, 5_000);
 /// ```
@@ -38,6 +40,7 @@ public final class CallStorm {
     private static final int OBJECTS_MAX = 24;
     /// Of so many calls to an object that has an end, one ends it.
     private static final int CALLS_TO_A_CLOSE = 12;
+    private static final int ELEMENTS_MAX = 3;
     private static final int FAILURES_SHOWN = 5;
 
     private final long seed;
@@ -112,7 +115,7 @@ public final class CallStorm {
         return type(type, without);
     }
 
-    /// Where arguments of a type come from, if they are no objects of the API.
+    /// Where arguments of a type come from, if they are no objects of the API. A `List` is made of some of its element type.
     public CallStorm argument(Class<?> type, Source source) {
         arguments.put(type, source);
         return this;
@@ -149,7 +152,9 @@ public final class CallStorm {
     ///
     /// @return how many calls were made
     /// @throws AssertionError if something was thrown that is not promised, or a thread did not come back
+    /// @throws IllegalStateException if there are no arguments for a method; nothing was called then
     public long blow(int threads, int callsEach, AutoCloseable... ends) {
+        checkArguments();
         List<Thread> all = new ArrayList<>();
         for (int i = 0; i < threads; i++) {
             Gust gust = new Gust(new SplittableRandom(seed * 31 + i));
@@ -168,6 +173,22 @@ public final class CallStorm {
                     + failures.stream().limit(FAILURES_SHOWN).collect(Collectors.joining("\n")));
         }
         return calls.get();
+    }
+
+    private void checkArguments() {
+        List<String> lacking = methods.values().stream().flatMap(List::stream).flatMap(method -> Stream.of(method.getParameters()))
+                .filter(parameter -> !arguments.containsKey(drawn(parameter)) && !methods.containsKey(drawn(parameter)))
+                .map(parameter -> drawn(parameter).getSimpleName() + " for " + parameter.getDeclaringExecutable()).sorted().toList();
+        if (!lacking.isEmpty()) {
+            throw new IllegalStateException("say where these arguments come from, or leave the methods out:\n"
+                    + String.join("\n", lacking));
+        }
+    }
+
+    /// The type of a parameter, or of its elements if it is a list of a class.
+    private static Class<?> drawn(Parameter parameter) {
+        return parameter.getParameterizedType() instanceof ParameterizedType type && type.getRawType() == List.class
+                && type.getActualTypeArguments()[0] instanceof Class<?> element ? element : parameter.getType();
     }
 
     private void join(Thread thread) {
@@ -238,7 +259,7 @@ public final class CallStorm {
                 }
                 List<Method> callable = methods.get(type);
                 Method method = callable.get(chance.nextInt(callable.size()));
-                Object[] values = Stream.of(method.getParameterTypes()).map(this::value).toArray();
+                Object[] values = Stream.of(method.getParameters()).map(this::argument).toArray();
                 invoke(method, object, values);
             } catch (RuntimeException e) {
                 judge("an argument for " + type.getSimpleName(), e);
@@ -253,6 +274,12 @@ public final class CallStorm {
             } catch (IllegalAccessException | IllegalArgumentException e) {
                 failures.add(method + " cannot be called with " + Arrays.toString(values) + ": " + e);
             }
+        }
+
+        private Object argument(Parameter parameter) {
+            Class<?> type = drawn(parameter);
+            return type == parameter.getType() ? value(type)
+                    : Stream.generate(() -> value(type)).limit(chance.nextInt(ELEMENTS_MAX + 1)).toList();
         }
 
         private Object value(Class<?> type) {

@@ -34,6 +34,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -213,5 +214,37 @@ final class CallStormTest implements RunSeed.Reported {
         } finally {
             glass.closed = false;
         }
+    }
+
+    /// An API whose parameters differ only in what erasure takes away.
+    public static final class Shelf {
+        private final Set<String> got = ConcurrentHashMap.newKeySet();
+
+        Shelf() {
+        }
+
+        /// Takes texts.
+        public void label(List<String> labels) {
+            labels.forEach(label -> got.add(label.strip()));
+        }
+
+        /// Takes objects of the API.
+        public void carry(List<Shelf> shelves) {
+            shelves.forEach(shelf -> shelf.got.add("shelf"));
+        }
+    }
+
+    @Test
+    void listsHoldWhatTheirParametersSay() {
+        Shelf shelf = new Shelf();
+        new CallStorm(1, _ -> false).type(Shelf.class).argument(String.class, (_, _) -> "label").with(Shelf.class, shelf).blow(1, 100);
+        assertThat(shelf.got).containsExactlyInAnyOrder("label", "shelf");
+    }
+
+    @Test
+    void aMethodThatCannotBeCalledIsNotPassedOver() {
+        CallStorm storm = new CallStorm(1, _ -> true).type(Shelf.class).with(Shelf.class, new Shelf());
+        assertThatThrownBy(() -> storm.blow(1, 100)).isInstanceOf(IllegalStateException.class)
+                .hasMessageContainingAll("String for", "Shelf.label");
     }
 }
