@@ -185,10 +185,13 @@ public final class Session implements AutoCloseable {
         return leases;
     }
 
-    /// As [Lease#close()] of each of `leases`, with one control round trip a node.
+    /// Relinquishes all of `leases`, as [Lease#close()] does each: when it returns their keys are dead. Those that have ended are passed
+    /// over, and those of a node that cannot be reached end at their deadlines. One control round trip for every 500 of a node.
+    ///
+    /// @throws NullPointerException if one is `null`; none was relinquished then
     public void relinquishAll(List<Lease> leases) {
         Map<SessionCore, List<Long>> byNode = new LinkedHashMap<>();
-        for (Lease lease : leases) {
+        for (Lease lease : List.copyOf(leases)) {
             if (lease.leave()) {
                 byNode.computeIfAbsent(lease.session(), _ -> new ArrayList<>()).add(lease.id());
             }

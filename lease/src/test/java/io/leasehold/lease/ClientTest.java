@@ -23,6 +23,7 @@ import java.lang.foreign.ValueLayout;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
@@ -426,6 +427,25 @@ class ClientTest {
         assertThat(node.client().leases).isEmpty();
         node.script = (_, _) -> null;
         assertThat(session.acquireAll(requests)).hasSize(4);
+    }
+
+    @Test
+    void leasesAreRelinquishedWithOneRequest_eachOnce() {
+        Lease closed = lease();
+        Lease one = lease();
+        Lease other = lease();
+        closed.close();
+        session.relinquishAll(List.of(one, closed, other, one));
+        session.relinquishAll(List.of(one));
+        assertThat(node.requests).filteredOn(ControlMessage.Relinquish.class::isInstance).containsExactly(
+                new ControlMessage.Relinquish(List.of(closed.id())), new ControlMessage.Relinquish(List.of(one.id(), other.id())));
+    }
+
+    @Test
+    void nothingIsRelinquished_whenALeaseIsNull() {
+        Lease lease = lease();
+        assertThatThrownBy(() -> session.relinquishAll(Arrays.asList(lease, null))).isInstanceOf(NullPointerException.class);
+        assertThat(lease.isLive()).isTrue();
     }
 
     @Test

@@ -231,6 +231,19 @@ final class ClusterTest {
     }
 
     @Test
+    void leasesOnSeveralNodesAreRelinquishedTogether() {
+        Session session = session();
+        List<LeaseRequest> requests = new ArrayList<>();
+        for (int i = 0; i < 6; i++) {
+            requests.add(LeaseRequest.write(session.allocate(64, Placement.on(i % 3)), 64, TERM).withPatience(Duration.ZERO));
+        }
+        List<Lease> leases = session.acquireAll(requests);
+        session.relinquishAll(leases);
+        assertThat(leases).noneMatch(Lease::isLive);
+        assertThat(session.acquireAll(requests)).as("their ranges are free at once").allMatch(Lease::isLive);
+    }
+
+    @Test
     void whatIsAboutOneNodeSaysSo() {
         Session session = session();
         assertThatThrownBy(session::batch).isInstanceOf(IllegalStateException.class).hasMessageContaining("Session.on(node)");

@@ -50,7 +50,7 @@ final class GrantSpeed {
             List<LeaseRequest> requests = IntStream.range(0, batch).mapToObj(_ -> request).toList();
             long start = System.nanoTime();
             for (int done = 0; done < leases; done += batch) {
-                session.core().relinquish(session.acquireAll(requests).stream().filter(Lease::leave).map(Lease::id).toList());
+                session.relinquishAll(session.acquireAll(requests));
             }
             return (System.nanoTime() - start) / 1e3 / leases;
         }
