@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 /// For the control thread.
 final class LeaseCommit {
     /// How often a word is tried that changes under the node's hands. An extension on its way changes it once or twice; only a
-    /// client that scribbles keeps on.
+    /// client that scribbles, or extends without a pause, keeps on.
     private static final int SWAP_TRIES_MAX = 8;
     /// How often a range is tried to be opened. Another caller may break the queue pair just then; a bind that fails again and
     /// again is what breaks it.
@@ -82,9 +82,9 @@ final class LeaseCommit {
             table.takeEnding().forEach(lease -> ends.add(new Move(lease, null)));
             List<Move> begins = new ArrayList<>();
             table.takeReady().forEach(grant -> prepare(grant, begins));
-            List<NodeLease> expiring = table.takeExpiring();
-            swapWords(Stream.concat(ends.stream(), expiring.stream().map(Move::ofExpiring)).toList(), begins);
-            expiring.forEach(table::makeFinal);
+            List<Move> expiring = table.takeExpiring().stream().map(Move::ofExpiring).toList();
+            swapWords(Stream.concat(ends.stream(), expiring.stream()).toList(), begins);
+            expiring.forEach(this::finishExpiring);
             changeKeys(ends, begins);
             ends.forEach(this::finishEnd);
             if (!begins.isEmpty()) {
@@ -190,6 +190,13 @@ final class LeaseCommit {
     }
 
     // ---- ends and begins
+
+    private void finishExpiring(Move move) {
+        // If the holder was first each time, its word is open still and extensions succeed: the lease goes on as any other.
+        if (!move.scribbled) {
+            table.makeFinal(move.lease);
+        }
+    }
 
     private void finishEnd(Move move) {
         if (move.survived) {

@@ -250,7 +250,8 @@ final class LeaseRegister {
         }
     }
 
-    /// Has all of `ids` expire that exclude nobody: with the next commit, no extension of them succeeds any more.
+    /// Has all of `ids` expire that exclude nobody: no extension succeeds any more of those whose words the next commit can close.
+    /// That commit must follow at once, so that no lease is in it twice.
     void letExpire(Collection<Long> ids) {
         for (long id : ids) {
             NodeLease lease = Objects.requireNonNull(leases.get(id));
