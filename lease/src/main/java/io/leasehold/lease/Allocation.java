@@ -110,16 +110,15 @@ final class Allocation {
     }
 
     /// A lease on `[start, end)` begins to live, younger than all others.
-    void leaseBegins(long id, long start, long end) {
-        Long key = id;
+    void leaseBegins(Long id, long start, long end) {
         boolean isChunk = use instanceof Use.HeapChunk;
         boolean isAll = start == offset && end == offset + lengthBytes;
-        Interval<Long> part = isChunk && !isAll ? new Interval<>(start, end, key) : null;
-        leases.put(key, part);
+        Interval<Long> part = isChunk && !isAll ? new Interval<>(start, end, id) : null;
+        leases.put(id, part);
         if (part != null) {
             onParts.add(part);
         } else if (isChunk) {
-            onAll.add(key);
+            onAll.add(id);
         }
     }
 

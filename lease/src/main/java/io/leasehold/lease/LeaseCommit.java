@@ -46,6 +46,7 @@ final class LeaseCommit {
     private static final class Move {
         private final NodeLease lease;
         private final @Nullable PendingGrant grant;
+        private final WordSwap swap;
         private boolean survived;
         private boolean scribbled;
         /// Whether it only loses its word, and ends later.
@@ -54,6 +55,7 @@ final class LeaseCommit {
         private Move(NodeLease lease, @Nullable PendingGrant grant) {
             this.lease = lease;
             this.grant = grant;
+            swap = lease.session.row.swap(lease.word);
         }
 
         private static Move ofExpiring(NodeLease lease) {
@@ -134,16 +136,16 @@ final class LeaseCommit {
         for (Move move : ends) {
             // The words of a session that has ended are given up with it, and are closed to it first.
             if (!move.lease.session.ended && !move.lease.isFinal) {
-                move.lease.swap.aim(LeaseWord.word(move.lease.era, move.lease.units), LeaseWord.word(move.lease.era + 1, 0));
+                move.swap.aim(LeaseWord.word(move.lease.era, move.lease.units), LeaseWord.word(move.lease.era + 1, 0));
                 open.add(move);
             }
         }
         for (Move move : begins) {
-            move.lease.swap.aim(LeaseWord.word(move.lease.era, 0), LeaseWord.word(move.lease.era, move.lease.units));
+            move.swap.aim(LeaseWord.word(move.lease.era, 0), LeaseWord.word(move.lease.era, move.lease.units));
             open.add(move);
         }
         for (int tries = 1; tries <= SWAP_TRIES_MAX && !open.isEmpty(); tries++) {
-            loopBack.swap(open.stream().map(move -> move.lease.swap).toList());
+            loopBack.swap(open.stream().map(move -> move.swap).toList());
             open.removeIf(this::isSettled);
         }
         open.forEach(move -> move.scribbled = true);
@@ -154,10 +156,10 @@ final class LeaseCommit {
     /// @return whether the word is as it should be; if not, the next try is prepared
     private boolean isSettled(Move move) {
         NodeLease lease = move.lease;
-        if (lease.swap.isDone()) {
+        if (move.swap.isDone()) {
             return true;
         }
-        long observed = lease.swap.observed();
+        long observed = move.swap.observed();
         int units = LeaseWord.unitsOf(observed);
         boolean extended = move.grant == null && LeaseWord.eraOf(observed) == lease.era
                 && Integer.compareUnsigned(units, lease.units) > 0;
@@ -169,7 +171,7 @@ final class LeaseCommit {
             }
         }
         // Extended, but not long enough, or no further than the lease's longest life; or scribbled over.
-        lease.swap.aim(observed, lease.swap.desired());
+        move.swap.aim(observed, move.swap.desired());
         return false;
     }
 

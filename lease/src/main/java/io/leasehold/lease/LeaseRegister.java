@@ -235,7 +235,7 @@ final class LeaseRegister {
     /// @param ended run when it has ended
     void end(NodeLease lease, Runnable ended) {
         lease.forced = true;
-        lease.onEnded.add(ended);
+        lease.whenEnded(ended);
         wheel.cancel(lease.timer);
         due(lease);
     }
@@ -279,7 +279,7 @@ final class LeaseRegister {
             lease.space.finalLeaseEnded();
         }
         locks.release(lease.claim, this::makeReady);
-        lease.onEnded.forEach(Runnable::run);
+        lease.tellEnded();
     }
 
     // ---- what a commit takes

@@ -8,7 +8,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// What a node knows of a lease. Touched by the control thread alone, and changed by [LeaseRegister], [LeaseCommit] and
-/// [Activation] only.
+/// [Activation] only. There may be one for each block of a map, so what only a commit needs is not here.
 final class NodeLease {
     /// The life of a lease.
     enum State {
@@ -22,18 +22,17 @@ final class NodeLease {
         ENDED
     }
 
-    /// Grows with every grant; a lease with a smaller id is older.
-    final long id;
+    /// Grows with every grant; a lease with a smaller id is older. Boxed once for the three tables that it is a key of.
+    final Long id;
     final NodeSession session;
     final Allocation space;
     final LeaseTerms terms;
     final Claim<PendingGrant> claim;
     final int word;
     final int era;
-    final WordSwap swap;
     final Timer<Runnable> timer;
     /// Those who wait for its end, whatever it ends for.
-    final List<Runnable> onEnded = new ArrayList<>(1);
+    private List<Runnable> onEnded = List.of();
 
     State state = State.BEGINNING;
     /// What opens its range, if something does: nothing between the loss of a queue pair and the next activation.
@@ -55,7 +54,6 @@ final class NodeLease {
         space = grant.space;
         terms = grant.terms;
         era = session.row.era(word);
-        swap = session.row.swap(word);
         units = terms.units();
         timer = new Timer<>(() -> due.accept(this));
     }
@@ -65,6 +63,19 @@ final class NodeLease {
         state = State.LIVE;
         beginNanos = nowNanos;
         endNanos = nowNanos + terms.lifeNanos();
+    }
+
+    /// Has `action` run when the lease has ended.
+    void whenEnded(Runnable action) {
+        if (onEnded.isEmpty()) {
+            onEnded = new ArrayList<>(1);
+        }
+        onEnded.add(action);
+    }
+
+    /// Tells those who wait for its end.
+    void tellEnded() {
+        onEnded.forEach(Runnable::run);
     }
 
     /// When it ends if its word holds `wordUnits`: what the client asks for, but never beyond its longest life.

@@ -17,6 +17,8 @@ import org.jspecify.annotations.Nullable;
 final class RangeLocks<O> {
     private final IntervalIndex<Claim<O>> shared;
     private final IntervalIndex<Claim<O>> exclusive;
+    /// Stands for all that are not in the table.
+    private final Claim<O> unchecked = new Claim<>(LeaseMode.UNCHECKED, 0, 0, 0);
     private long made;
 
     /// @param chance balances the table; nobody whose claims it takes may know it
@@ -55,13 +57,14 @@ final class RangeLocks<O> {
 
     /// Claims `[start, end)`.
     Claim<O> claim(O owner, LeaseMode mode, long start, long end) {
-        Claim<O> claim = new Claim<>(mode, start, end, ++made);
-        if (mode != LeaseMode.UNCHECKED) {
-            forEachConflicting(claim, _ -> claim.waitsFor++);
-            claim.interval = new Interval<>(start, end, claim);
-            index(mode).add(claim.interval);
-            claim.owner = claim.isHeld() ? null : owner;
+        if (mode == LeaseMode.UNCHECKED) {
+            return unchecked;
         }
+        Claim<O> claim = new Claim<>(mode, start, end, ++made);
+        forEachConflicting(claim, _ -> claim.waitsFor++);
+        claim.interval = new Interval<>(start, end, claim);
+        index(mode).add(claim.interval);
+        claim.owner = claim.isHeld() ? null : owner;
         return claim;
     }
 

@@ -246,13 +246,13 @@ final class NodeHeapProperties {
             NodeHeap heap = Objects.requireNonNull(NodeHeap.create(1, "heap", 64, memory));
             long block = Objects.requireNonNull(heap.allocate(HeapKind.DATA, 4 * GRANULE, 0)).offset();
             Allocation chunk = heap.spaces().getLast();
-            chunk.leaseBegins(1, block, block + GRANULE);
-            chunk.leaseBegins(2, block + GRANULE - 1, block + GRANULE);
+            chunk.leaseBegins(1L, block, block + GRANULE);
+            chunk.leaseBegins(2L, block + GRANULE - 1, block + GRANULE);
             assertThat(heap.retire(List.of(new Range(block + GRANULE, GRANULE)))).isNull();
             assertThat(heap.quarantinedBytes()).as("beside them").isZero();
             assertThat(heap.retire(List.of(new Range(block, GRANULE)))).isNull();
             assertThat(heap.leasesWaitedFor(HeapKind.DATA, 1, 1)).containsOnly(1L, 2L);
-            chunk.leaseBegins(3, block, block + GRANULE);
+            chunk.leaseBegins(3L, block, block + GRANULE);
             chunk.leaseEnds(2);
             assertThat(heap.leaseEnded(chunk, 2)).as("the other one lives").isFalse();
             chunk.leaseEnds(1);
@@ -274,7 +274,7 @@ final class NodeHeapProperties {
             LongStream.rangeClosed(1, count).forEach(id -> chunk.leaseBegins(id, block, block + GRANULE));
             assertThat(heap.retire(List.of(new Range(block, GRANULE)))).isNull();
             assertThat(heap.leasesWaitedFor(HeapKind.DATA, 1, 1)).hasSize(count);
-            chunk.leaseBegins(count + 1, block, block + GRANULE);
+            chunk.leaseBegins(count + 1L, block, block + GRANULE);
             for (int id = count; id >= 1; id--) {
                 assertThat(heap.quarantinedBytes()).isEqualTo(GRANULE);
                 chunk.leaseEnds(id);
