@@ -6,6 +6,7 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -113,8 +114,11 @@ public final class Batch implements AutoCloseable {
 
     /// Has nothing be carried out once one of the first `count` of `leases` has ended, by the holder's clock: for a batch that rests on
     /// what was read under them. They are looked at whenever the operations are posted, which may be later than now, or again.
+    ///
+    /// @throws IndexOutOfBoundsException if there are not `count` leases; the batch is as it was then
     public void relyOn(Lease[] leases, int count) {
         requireUsable();
+        Objects.checkFromToIndex(0, count, leases.length);
         chain.relyOn(leases, count);
     }
 

@@ -449,6 +449,20 @@ class ClientTest {
     }
 
     @Test
+    void batchReliesOnWhatItDid_whenACountIsOutOfRange() {
+        Lease[] relied = {lease()};
+        Lease[] other = {lease()};
+        try (Batch batch = session.batch()) {
+            batch.fetchAndAdd(other[0], 0, 1);
+            batch.relyOn(relied, 1);
+            assertThatThrownBy(() -> batch.relyOn(other, 2)).isInstanceOf(IndexOutOfBoundsException.class);
+            assertThatThrownBy(() -> batch.relyOn(other, -1)).isInstanceOf(IndexOutOfBoundsException.class);
+            relied[0].close();
+            assertThatThrownBy(batch::execute).isInstanceOf(LeaseExpiredException.class);
+        }
+    }
+
+    @Test
     void sessionThatTheNodeForgotIsOfNoMoreUse() {
         Lease lease = lease();
         CountDownLatch lost = new CountDownLatch(1);
