@@ -46,7 +46,6 @@ final class LeaseCommit {
     private static final class Move {
         private final NodeLease lease;
         private final @Nullable PendingGrant grant;
-        private final WordSwap swap;
         private boolean survived;
         private boolean scribbled;
         /// Whether it only loses its word, and ends later.
@@ -55,7 +54,6 @@ final class LeaseCommit {
         private Move(NodeLease lease, @Nullable PendingGrant grant) {
             this.lease = lease;
             this.grant = grant;
-            swap = lease.session.row.swap(lease.word);
         }
 
         private static Move ofExpiring(NodeLease lease) {
@@ -136,16 +134,16 @@ final class LeaseCommit {
         for (Move move : ends) {
             // The words of a session that has ended are given up with it, and are closed to it first.
             if (!move.lease.session.ended && !move.lease.isFinal) {
-                move.swap.aim(LeaseWord.word(move.lease.era, move.lease.units), LeaseWord.word(move.lease.era + 1, 0));
+                move.lease.swap.aim(LeaseWord.word(move.lease.era, move.lease.units), LeaseWord.word(move.lease.era + 1, 0));
                 open.add(move);
             }
         }
         for (Move move : begins) {
-            move.swap.aim(LeaseWord.word(move.lease.era, 0), LeaseWord.word(move.lease.era, move.lease.units));
+            move.lease.swap.aim(LeaseWord.word(move.lease.era, 0), LeaseWord.word(move.lease.era, move.lease.units));
             open.add(move);
         }
         for (int tries = 1; tries <= SWAP_TRIES_MAX && !open.isEmpty(); tries++) {
-            loopBack.swap(open.stream().map(move -> move.swap).toList());
+            loopBack.swap(open.stream().map(move -> move.lease.swap).toList());
             open.removeIf(this::isSettled);
         }
         open.forEach(move -> move.scribbled = true);
@@ -156,10 +154,10 @@ final class LeaseCommit {
     /// @return whether the word is as it should be; if not, the next try is prepared
     private boolean isSettled(Move move) {
         NodeLease lease = move.lease;
-        if (move.swap.isDone()) {
+        if (lease.swap.isDone()) {
             return true;
         }
-        long observed = move.swap.observed();
+        long observed = lease.swap.observed();
         int units = LeaseWord.unitsOf(observed);
         boolean extended = move.grant == null && LeaseWord.eraOf(observed) == lease.era
                 && Integer.compareUnsigned(units, lease.units) > 0;
@@ -171,7 +169,7 @@ final class LeaseCommit {
             }
         }
         // Extended, but not long enough, or no further than the lease's longest life; or scribbled over.
-        move.swap.aim(observed, move.swap.desired());
+        lease.swap.aim(observed, lease.swap.desired());
         return false;
     }
 

@@ -8,7 +8,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// What a node knows of a lease. Touched by the control thread alone, and changed by [LeaseRegister], [LeaseCommit] and
-/// [Activation] only. There may be one for each block of a map, so what only a commit needs is not here.
+/// [Activation] only. There may be one for each block of a map, so each object that it keeps counts.
 final class NodeLease {
     /// The life of a lease.
     enum State {
@@ -30,6 +30,7 @@ final class NodeLease {
     final Claim<PendingGrant> claim;
     final int word;
     final int era;
+    final WordSwap swap;
     final Timer<Runnable> timer;
     /// Those who wait for its end, whatever it ends for.
     private List<Runnable> onEnded = List.of();
@@ -54,6 +55,7 @@ final class NodeLease {
         space = grant.space;
         terms = grant.terms;
         era = session.row.era(word);
+        swap = session.row.swap(word);
         units = terms.units();
         timer = new Timer<>(() -> due.accept(this));
     }
