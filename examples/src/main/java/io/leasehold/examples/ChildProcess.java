@@ -111,17 +111,20 @@ public final class ChildProcess implements AutoCloseable {
         process.destroyForcibly();
     }
 
-    /// Asks it to stop and waits until it has.
+    /// Asks it to stop, and kills it if it has not within 10 s.
     ///
-    /// @throws IllegalStateException if it has not ended well within 10 s
-    public void stop() throws InterruptedException {
+    /// @return whether it stopped by itself, and in time
+    /// @throws IllegalStateException if it has failed
+    public boolean stop() throws InterruptedException {
         closeInput();
-        if (!process.waitFor(STOP_PATIENCE.toMillis(), TimeUnit.MILLISECONDS)) {
-            throw new IllegalStateException(name + " did not stop within " + STOP_PATIENCE.toSeconds() + " s");
+        if (!process.waitFor(STOP_PATIENCE.toMillis(), TimeUnit.MILLISECONDS) || process.exitValue() == Lifeline.OVERDUE) {
+            kill();
+            return false;
         }
         if (process.exitValue() != 0) {
             throw new IllegalStateException(describe());
         }
+        return true;
     }
 
     /// Waits until it has ended by itself.

@@ -9,6 +9,8 @@ import java.util.concurrent.TimeUnit;
 /// Ties this process to its parent: the parent holds the other end of our standard input, and it closes when the parent wants
 /// us to stop and also when the parent dies, however it dies.
 public final class Lifeline {
+    /// The exit code of a process that did not stop by itself in time.
+    static final int OVERDUE = 124;
     /// How long the process may take to stop by itself.
     private static final Duration GRACE = Duration.ofSeconds(5);
 
@@ -50,6 +52,6 @@ public final class Lifeline {
                 System.err.println("leasehold: " + thread.getName() + " was at " + List.of(frames));
             }
         });
-        Runtime.getRuntime().halt(1);
+        Runtime.getRuntime().halt(OVERDUE);
     }
 }

@@ -65,11 +65,7 @@ final class WordCountRun {
             try (WordCountStore store = WordCountStore.open(place)) {
                 startWorkers(place);
                 Progress progress = watch(store);
-                for (ChildProcess consumer : consumers) {
-                    if (consumer.isAlive()) {
-                        consumer.stop();
-                    }
-                }
+                stopConsumers(progress);
                 code = report(expected, store, progress);
             }
             if (!options.conf().isEmpty() && !options.run().isEmpty()) {
@@ -220,6 +216,15 @@ final class WordCountRun {
         }
         if (mourned.size() == consumers.size()) {
             throw new IllegalStateException("no consumer is left");
+        }
+    }
+
+    /// A slow consumer may still be at chunks that others have counted meanwhile. The result needs nothing of it.
+    private void stopConsumers(Progress progress) throws InterruptedException {
+        for (ChildProcess consumer : consumers) {
+            if (consumer.isAlive() && !consumer.stop()) {
+                progress.say(consumer.name() + " did not stop in time, and was ended; all chunks had been counted before");
+            }
         }
     }
 

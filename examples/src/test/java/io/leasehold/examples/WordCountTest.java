@@ -31,6 +31,7 @@ final class WordCountTest {
     /// Enough for a process to be killed meanwhile.
     private static final int BOOK_LINES = 15_000;
     private static final int PATIENCE_SECONDS = 120;
+    private static final String OVERDUE = "did not stop in time";
     private static final Pattern PROCESS = Pattern.compile("^(leasehold node|consumer \\d+|producer \\d+).*\\bprocess (\\d+)$");
 
     @TempDir
@@ -49,7 +50,7 @@ final class WordCountTest {
         Files.writeString(text,
                 "To be, or not to be:\r\nthat's the question\n\n" + "x".repeat(5_000) + "\nnaïve Ärger \uD83D\uDE00");
         Process demo = start("--producers", "3", "--consumers", "1", text.toString());
-        assertThat(output(demo)).contains("15 words, 11 different", "Every count equals");
+        assertThat(output(demo)).contains("15 words, 11 different", "Every count equals").doesNotContain(OVERDUE);
         assertThat(exitCode(demo)).isZero();
     }
 
@@ -75,7 +76,7 @@ final class WordCountTest {
             Process first = start(concat(common, "--host", "1", text));
             Process second = start(concat(common, "--host", "2", text));
             for (Process demo : List.of(first, second)) {
-                assertThat(output(demo)).contains("consumer 1: ", "consumer 2: ", "Every count equals");
+                assertThat(output(demo)).contains("consumer 1: ", "consumer 2: ", "Every count equals").doesNotContain(OVERDUE);
                 assertThat(exitCode(demo)).isZero();
             }
         }
@@ -105,7 +106,8 @@ final class WordCountTest {
                 for (String run : List.of("first", "second")) {
                     Process demo = start(List.of("-Dleasehold.cluster.run=" + run), "--conf", conf.toString(), text);
                     assertThat(output(demo)).contains("Every count equals").containsPattern("node 0 has [1-9][0-9,]{2,} KiB")
-                            .containsPattern("node 1 has [1-9][0-9,]{2,} KiB").containsPattern("node 2 has [1-9][0-9,]{2,} KiB");
+                            .containsPattern("node 1 has [1-9][0-9,]{2,} KiB").containsPattern("node 2 has [1-9][0-9,]{2,} KiB")
+                            .doesNotContain(OVERDUE);
                     assertThat(exitCode(demo)).isZero();
                 }
                 assertThat(nodes).as("nothing is left").allSatisfy(node -> assertThat(node.counts().heapBytes()).isZero());
@@ -136,6 +138,20 @@ final class WordCountTest {
         await(demo, "consumer 1").destroyForcibly();
         assertThat(output(demo)).contains("consumer 1", "was killed by signal 9", "Every count equals");
         assertThat(exitCode(demo)).isZero();
+    }
+
+    @Test
+    void totalsAreRight_consumerStandsStill() throws Exception {
+        Process demo = start(Files.writeString(directory.resolve("text"), "To be, or not to be").toString());
+        ProcessHandle consumer = await(demo, "consumer 1");
+        try {
+            assertThat(new ProcessBuilder("sh", "-c", "kill -STOP " + consumer.pid()).start().waitFor()).isZero();
+            assertThat(output(demo)).contains("consumer 1 " + OVERDUE, "Every count equals");
+            assertThat(exitCode(demo)).isZero();
+            assertGone(consumer);
+        } finally {
+            consumer.destroyForcibly();
+        }
     }
 
     @Test
