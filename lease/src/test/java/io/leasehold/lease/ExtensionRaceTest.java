@@ -101,6 +101,22 @@ class ExtensionRaceTest {
     }
 
     @Test
+    void renewalThatTheHolderOvertakesDoesNotMoveTheDeadlineBack() {
+        Lease lease = client.lease(Duration.ofSeconds(5));
+        LeaseWord word = new LeaseWord(client.session.core(), client.node.client().leases.get(lease.id()));
+        long second = Duration.ofSeconds(1).toNanos();
+        long expected = word.seen();
+        long desired = word.renewed(expected, second);
+        assertThat(word.extend(10 * second)).isTrue();
+        long deadline = word.deadlineNanos();
+
+        assertThat(word.renewed(expected, second)).as("both words of a swap are of one look").isEqualTo(desired);
+        assertThat(word.learn(client.word(), expected, desired)).as("a swap that came second").isTrue();
+        assertThat(word.learn(expected, expected, desired)).as("one that came first, and is answered last").isTrue();
+        assertThat(word.deadlineNanos()).isEqualTo(deadline);
+    }
+
+    @Test
     void leaseThatExpiresWithoutAnExtensionIsNotRelinquished() {
         client.lease(Duration.ofSeconds(5));
         client.leap(Duration.ofSeconds(6));
