@@ -30,7 +30,6 @@ final class ProtectionCommand implements Callable<Integer> {
     private static final List<LeaseWork> TRANSFERS = List.of(LeaseWork.READ, LeaseWork.READS_64);
     private static final List<LeaseWork> LEASES = List.of(LeaseWork.READ, LeaseWork.READS_64, LeaseWork.COMPARE_AND_SWAP,
             LeaseWork.EXTEND, LeaseWork.GRANT, LeaseWork.GRANTS_64);
-    private static final List<Protection> ON_REGIONS = List.of(Protection.STRUCTURE, Protection.BLOCK);
 
     @Mixin
     private final RunOptions run = new RunOptions(ROUNDS);
@@ -77,8 +76,9 @@ final class ProtectionCommand implements Callable<Integer> {
     }
 
     private List<Trial> prepare(RunOptions.Setup setup) throws Exception {
-        long megabytes = NodeMemory.megabytes(workloads.values(), workloads.entries(), Protection.values().length, 2,
-                (Protection.values().length + ON_REGIONS.size()) * workloads.cacheMegabytes());
+        // A node is as large whichever protections are named: what leases cost depends on how soon it runs short of memory.
+        long megabytes = NodeMemory.megabytes(workloads.values(), workloads.entries(), Protection.values().length,
+                parts.contains(Part.REGIONS) ? 2 : 1, (protections.size() + onRegions().size()) * workloads.cacheMegabytes());
         NodeServer windows = setup.resources().add(NodeServer.startForBlocks(setup.servers(), megabytes));
         setup.out().println(windows.settings() + ", link " + link + "; expiry is on; one process of clients for each protection");
         List<Trial> trials = new ArrayList<>();
@@ -110,11 +110,15 @@ final class ProtectionCommand implements Callable<Integer> {
             trials.add(new Trial(REGISTRATION, cell(work),
                     (nanos, sink) -> worker.perform(new RunRegistrations(work.count(), nanos)).report(true, sink)));
         }
-        if (parts.contains(Part.MAPS)) {
-            for (Protection protection : ON_REGIONS) {
-                addMaps(setup, node, subject(protection) + " on regions", protection, trials);
-            }
+        for (Protection protection : onRegions()) {
+            addMaps(setup, node, subject(protection) + " on regions", protection, trials);
         }
+    }
+
+    /// The protections of maps that are measured on regions too.
+    private List<Protection> onRegions() {
+        return parts.contains(Part.MAPS) && parts.contains(Part.REGIONS)
+                ? protections.stream().filter(protection -> protection != Protection.NONE).toList() : List.of();
     }
 
     /// Maps under one protection, with a process of clients of its own. Another one fills them: in one that had, reads were up to a third
