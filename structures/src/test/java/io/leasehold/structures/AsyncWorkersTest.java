@@ -44,14 +44,15 @@ final class AsyncWorkersTest {
 
     @Test
     void anAttemptEndsAtItsDeadlineWithNull() {
-        try (AsyncWorkers workers = workers()) {
-            AtomicInteger attempts = new AtomicInteger();
+        AtomicInteger attempts = new AtomicInteger();
+        // By this clock each attempt takes a millisecond, and nothing else any time.
+        try (AsyncWorkers workers = new AsyncWorkers("test", () -> TimeUnit.MILLISECONDS.toNanos(attempts.get()))) {
             CompletableFuture<Integer> none = workers.attempt(() -> {
                 attempts.incrementAndGet();
                 return null;
             }, TimeUnit.MILLISECONDS.toNanos(5), null, answer -> { });
             assertThat(none.join()).isNull();
-            assertThat(attempts.get()).isGreaterThan(1);
+            assertThat(attempts).hasValue(5);
         }
     }
 
