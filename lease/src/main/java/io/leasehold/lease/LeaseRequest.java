@@ -63,7 +63,7 @@ public record LeaseRequest(RemoteAddress address, long lengthBytes, Set<AccessRi
         return new LeaseRequest(address, lengthBytes, rights, mode, term, time, patience, autoExtend);
     }
 
-    /// The same, extended by the session at half-life.
+    /// The same, extended by the session at half-life, by its term each time: so up to twice the term may remain of it.
     public LeaseRequest autoExtended() {
         return new LeaseRequest(address, lengthBytes, rights, mode, term, maxLife, patience, true);
     }
