@@ -24,7 +24,7 @@
       <groupId>io.leasehold</groupId>
       <artifactId>leasehold-lease</artifactId>
     </dependency>
-    <!-- Iterators. -->
+    <!-- Iterators, a map with weak values, and waits that go on when interrupted. -->
     <dependency>
       <groupId>com.google.guava</groupId>
       <artifactId>guava</artifactId>

@@ -4,7 +4,8 @@ import java.time.Duration;
 
 /// How long the leases of a structure last, and how far those reach that it writes under.
 ///
-/// @param term time from one extension to the deadline: what others lose when this process dies
+/// @param term for how long a lease is granted, and by how much it is extended at half-life: when this process stops, others wait for so
+///        long, and for less than twice as long where it had been extended
 /// @param chunkLife longest life of a lease on a chunk, to read, after which a new one replaces it: what retired memory waits for before
 ///        reuse, unless the node needs it, and how long what a client remembers can be relied on
 /// @param blockLife the same of a lease on an extent, to write, or on a single block
@@ -30,8 +31,8 @@ record LeaseTerms(Duration term, Duration chunkLife, Duration blockLife, Duratio
         return life.compareTo(maxTerm) < 0 ? life : maxTerm;
     }
 
-    /// Time from one extension of an exclusive right to its deadline: half a term. Who waits for the right of one that has died has the
-    /// other half to finish what that one had begun, so that all go on within a term.
+    /// The term of an exclusive right, which is seldom held for so long that it is extended: half of others'. Who waits for the right of
+    /// one that has died has the other half to finish what that one had begun, so that all go on within a term.
     Duration exclusiveTerm() {
         return term.dividedBy(2);
     }

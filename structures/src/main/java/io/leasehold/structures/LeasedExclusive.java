@@ -5,6 +5,7 @@ import io.leasehold.lease.Lease;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
+import java.util.concurrent.Semaphore;
 
 /// An exclusive range that is an exclusive write lease: whoever holds it too long is refused by the node's device.
 final class LeasedExclusive implements Exclusive {
@@ -14,12 +15,16 @@ final class LeasedExclusive implements Exclusive {
     private final Lease lease;
     private final Batch batch;
     private final long start;
+    private final Semaphore turn;
     private final MemorySegment word = Arena.ofAuto().allocate(ValueLayout.JAVA_LONG);
+    private boolean closed;
 
-    LeasedExclusive(Lease lease, Batch batch, long start) {
+    /// @param turn is released with the right, for the next thread of this client that wants it
+    LeasedExclusive(Lease lease, Batch batch, long start, Semaphore turn) {
         this.lease = lease;
         this.batch = batch;
         this.start = start;
+        this.turn = turn;
     }
 
     @Override
@@ -56,8 +61,16 @@ final class LeasedExclusive implements Exclusive {
 
     @Override
     public void close() {
-        batch.close();
-        lease.close();
+        if (closed) {
+            return;
+        }
+        closed = true;
+        try {
+            batch.close();
+            lease.close();
+        } finally {
+            turn.release();
+        }
     }
 
     private static void guarded(Runnable step) {

@@ -28,8 +28,7 @@ import org.jspecify.annotations.Nullable;
 /// The memory of a structure in a heap of a memory node, where every access passes a lease of one session.
 ///
 /// Thread-safe. Reading and atomics go through leases on whole chunks, writing through exclusive leases on the extents that this
-/// session cuts its
-/// blocks from; [Protection] may narrow both to single blocks.
+/// session cuts its blocks from; [Protection] may narrow both to single blocks.
 final class LeasedMemory implements Memory {
     private static final int NODE_SHIFT = 38;
     private static final long OFFSET_MASK = (1L << NODE_SHIFT) - 1;
@@ -43,6 +42,7 @@ final class LeasedMemory implements Memory {
     private final LongSupplier clock;
     private final RandomGenerator random;
     private final ChunkLeases chunks;
+    private final ExclusiveRights rights;
     private final Map<HeapKind, ExtentAllocator> extents = new EnumMap<>(HeapKind.class);
     private final Pool<LeasedAccess> idle = new Pool<>(POOLED_ACCESSES);
     private final Retirements retirements;
@@ -68,6 +68,7 @@ final class LeasedMemory implements Memory {
         this.clock = clock;
         this.random = random;
         chunks = new ChunkLeases(session, heap, protection, terms, clock, grants);
+        rights = new ExclusiveRights(session, terms, clock);
         retirements = new Retirements(heap.name(), heap::retireAsync, clock);
         for (HeapKind kind : HeapKind.values()) {
             boolean isLeased = protection == Protection.STRUCTURE && (kind == HeapKind.DATA || !terms.sharesIndex());
@@ -243,9 +244,7 @@ final class LeasedMemory implements Memory {
 
     @Override
     public Exclusive exclusive(long address, long lengthBytes, Duration patience) {
-        LeaseRequest request = new LeaseRequest(unpack(address), lengthBytes, Set.of(AccessRight.READ, AccessRight.WRITE),
-                LeaseMode.EXCLUSIVE, terms.exclusiveTerm(), terms.exclusiveLife(), patience, true);
-        return new LeasedExclusive(session.acquire(request), session.batch(), address);
+        return rights.acquire(address, lengthBytes, patience);
     }
 
     @Override

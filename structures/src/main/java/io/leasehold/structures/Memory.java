@@ -111,8 +111,7 @@ interface Memory extends AutoCloseable {
     void abandon(HeapKind kind, long address, int lengthBytes);
 
     /// Takes the exclusive right to write `[address, address + lengthBytes)`; whoever else wants it waits. If the holder dies it
-    /// ends within one
-    /// lease. The session extends it until it is closed.
+    /// ends within one lease. The session extends it until it is closed.
     ///
     /// @throws io.leasehold.lease.LeaseConflictException if others held it for all of `patience`
     Exclusive exclusive(long address, long lengthBytes, Duration patience);

@@ -1,0 +1,53 @@
+package io.leasehold.structures;
+
+import com.google.common.collect.MapMaker;
+import com.google.common.util.concurrent.Uninterruptibles;
+import io.leasehold.lease.AccessRight;
+import io.leasehold.lease.LeaseConflictException;
+import io.leasehold.lease.LeaseMode;
+import io.leasehold.lease.LeaseRequest;
+import io.leasehold.lease.RemoteAddress;
+import io.leasehold.lease.Session;
+import java.time.Duration;
+import java.util.Set;
+import java.util.concurrent.ConcurrentMap;
+import java.util.concurrent.Semaphore;
+import java.util.function.LongSupplier;
+
+/// Acquires exclusive rights for the threads of one client. Thread-safe.
+///
+/// Of those that want the same range one asks the node, and the others wait here. The node grants a request that waits also when its
+/// client has stopped meanwhile, so other clients would sit out a term for each of them.
+final class ExclusiveRights {
+    private final Session session;
+    private final LeaseTerms terms;
+    private final LongSupplier clock;
+    /// By where a range begins, for as long as a thread has or wants it.
+    private final ConcurrentMap<Long, Semaphore> turns = new MapMaker().weakValues().makeMap();
+
+    ExclusiveRights(Session session, LeaseTerms terms, LongSupplier clock) {
+        this.session = session;
+        this.terms = terms;
+        this.clock = clock;
+    }
+
+    /// See [Memory#exclusive].
+    Exclusive acquire(long address, long lengthBytes, Duration patience) {
+        RemoteAddress start = LeasedMemory.unpack(address);
+        long beginNanos = clock.getAsLong();
+        Semaphore turn = turns.computeIfAbsent(address, _ -> new Semaphore(1, true));
+        if (!Uninterruptibles.tryAcquireUninterruptibly(turn, patience)) {
+            throw LeaseConflictException.of("other threads of this client held the exclusive right to " + start
+                    + ", or waited for it, for all of " + patience.toMillis() + " ms: try again", null);
+        }
+        try {
+            Duration left = patience.minusNanos(clock.getAsLong() - beginNanos);
+            LeaseRequest request = new LeaseRequest(start, lengthBytes, Set.of(AccessRight.READ, AccessRight.WRITE), LeaseMode.EXCLUSIVE,
+                    terms.exclusiveTerm(), terms.exclusiveLife(), left.isNegative() ? Duration.ZERO : left, true);
+            return new LeasedExclusive(session.acquire(request), session.batch(), address, turn);
+        } catch (RuntimeException | Error e) {
+            turn.release();
+            throw e;
+        }
+    }
+}
