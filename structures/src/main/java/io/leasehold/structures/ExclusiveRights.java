@@ -34,16 +34,15 @@ final class ExclusiveRights {
     /// See [Memory#exclusive].
     Exclusive acquire(long address, long lengthBytes, Duration patience) {
         RemoteAddress start = LeasedMemory.unpack(address);
-        long beginNanos = clock.getAsLong();
+        Deadline deadline = new Deadline(clock, "acquire", patience);
         Semaphore turn = turns.computeIfAbsent(address, _ -> new Semaphore(1, true));
         if (!Uninterruptibles.tryAcquireUninterruptibly(turn, patience)) {
             throw LeaseConflictException.of("other threads of this client held the exclusive right to " + start
                     + ", or waited for it, for all of " + patience.toMillis() + " ms: try again", null);
         }
         try {
-            Duration left = patience.minusNanos(clock.getAsLong() - beginNanos);
             LeaseRequest request = new LeaseRequest(start, lengthBytes, Set.of(AccessRight.READ, AccessRight.WRITE), LeaseMode.EXCLUSIVE,
-                    terms.exclusiveTerm(), terms.exclusiveLife(), left.isNegative() ? Duration.ZERO : left, true);
+                    terms.exclusiveTerm(), terms.exclusiveLife(), deadline.remaining(), true);
             return new LeasedExclusive(session.acquire(request), session.batch(), address, turn);
         } catch (RuntimeException | Error e) {
             turn.release();
