@@ -14,7 +14,7 @@ import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.Semaphore;
 import java.util.function.LongSupplier;
 
-/// Acquires exclusive rights for the threads of one client. Thread-safe.
+/// Acquires exclusive rights for the threads that share a handle of a structure. Thread-safe.
 ///
 /// Of those that want the same range one asks the node, and the others wait here. The node grants a request that waits also when its
 /// client has stopped meanwhile, so other clients would sit out a term for each of them.

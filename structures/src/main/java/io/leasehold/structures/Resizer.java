@@ -58,7 +58,7 @@ final class Resizer {
     private final Memory memory;
     private final SubtableShape shape;
     private final DirectoryRange range;
-    /// The subtables that threads of this client are resizing: others need not queue at the node for the right.
+    /// The subtables that threads of this client are resizing: others look again instead of waiting for a right they will not need.
     private final Set<Long> underway = ConcurrentHashMap.newKeySet();
 
     Resizer(MapContext<?, ?> context) {

@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
 /// rounds as one history can hold: then the clients rest, what they did is judged, and the node must have nothing left of it. The seed
 /// chooses who is struck, how, and after which pause; what that process is doing then is up to the machine.
 final class Torture implements AutoCloseable {
-    /// How long a structure's lease lasts from one extension to its deadline. No survivor may have to wait longer for the right of one who
-    /// was struck and for what that one had begun.
+    /// The term of a structure's leases. No survivor may have to wait longer for the right of one who was struck and for what that one had
+    /// begun.
     static final Duration LEASE = Duration.ofSeconds(1);
     private static final Duration SESSION_TERM = Duration.ofSeconds(1);
     private static final int ROUNDS_A_BOUT = 50;
