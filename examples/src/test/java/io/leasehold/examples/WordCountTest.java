@@ -8,6 +8,7 @@ import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.rdma.Rendezvous;
 import io.leasehold.testkit.MemcachedServer;
+import io.leasehold.testkit.Signal;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -145,7 +146,7 @@ final class WordCountTest {
         Process demo = start(Files.writeString(directory.resolve("text"), "To be, or not to be").toString());
         ProcessHandle consumer = await(demo, "consumer 1");
         try {
-            assertThat(new ProcessBuilder("sh", "-c", "kill -STOP " + consumer.pid()).start().waitFor()).isZero();
+            Signal.STOP.sendTo(consumer.pid());
             assertThat(output(demo)).contains("consumer 1 " + OVERDUE, "Every count equals");
             assertThat(exitCode(demo)).isZero();
             assertGone(consumer);

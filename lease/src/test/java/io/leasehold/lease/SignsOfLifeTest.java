@@ -8,6 +8,7 @@ import io.leasehold.lease.ControlMessage.Beat;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.Link;
 import io.leasehold.testkit.Await;
+import io.leasehold.testkit.Signal;
 import java.io.BufferedReader;
 import java.io.File;
 import java.io.IOException;
@@ -115,11 +116,11 @@ final class SignsOfLifeTest {
                 sessions.add(Session.connect(address, SessionOptions.defaults().withTimeouts(PATIENCE, PATIENCE)));
             }
             List<RemoteAddress> memory = sessions.stream().map(session -> session.allocate(64)).toList();
-            signal("STOP", process);
+            Signal.STOP.sendTo(process.pid());
             long stopped = System.nanoTime();
             long suspension = Node.TERM.multipliedBy(2).toNanos();
             Await.until(PATIENCE, "the time has passed", () -> System.nanoTime() - stopped > suspension);
-            signal("CONT", process);
+            Signal.CONT.sendTo(process.pid());
             for (int i = 0; i < sessions.size(); i++) {
                 sessions.get(i).free(memory.get(i));
             }
@@ -143,10 +144,6 @@ final class SignsOfLifeTest {
         } finally {
             process.destroyForcibly();
         }
-    }
-
-    private static void signal(String name, Process process) throws Exception {
-        assertThat(new ProcessBuilder("kill", "-" + name, Long.toString(process.pid())).inheritIO().start().waitFor()).isZero();
     }
 
     /// A program that uses leases in all ways that a recorder could want to know of.

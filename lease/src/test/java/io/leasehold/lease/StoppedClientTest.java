@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.Link;
 import io.leasehold.testkit.Await;
+import io.leasehold.testkit.Signal;
 import io.leasehold.testkit.Stalls;
 import java.io.BufferedReader;
 import java.io.File;
@@ -54,7 +55,7 @@ final class StoppedClientTest {
             assertThat(node.counts().sessions()).isEqualTo(1 + CLIENTS);
             RemoteAddress own = session.allocate(64);
             for (Process client : clients) {
-                signal("STOP", client);
+                Signal.STOP.sendTo(client.pid());
             }
             CompletableFuture<Void> gone = CompletableFuture.runAsync(
                     () -> Await.until(PATIENCE, "the sessions of the stopped clients have ended", () -> node.counts().sessions() == 1));
@@ -83,9 +84,5 @@ final class StoppedClientTest {
         BufferedReader output = client.inputReader(StandardCharsets.UTF_8);
         assertThat(output.readLine()).startsWith("connected");
         return client;
-    }
-
-    private static void signal(String name, Process process) throws Exception {
-        assertThat(new ProcessBuilder("kill", "-" + name, Long.toString(process.pid())).inheritIO().start().waitFor()).isZero();
     }
 }

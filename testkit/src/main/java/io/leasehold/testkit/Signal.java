@@ -1,0 +1,20 @@
+package io.leasehold.testkit;
+
+import java.io.IOException;
+
+/// Signals that [ProcessHandle] cannot send.
+public enum Signal {
+    /// Has a process stand still.
+    STOP,
+    /// Has it go on.
+    CONT;
+
+    /// Sends it to the process `pid`.
+    ///
+    /// @throws IOException if it was not sent, as to a process that is gone
+    public void sendTo(long pid) throws IOException, InterruptedException {
+        if (new ProcessBuilder("kill", "-" + name(), Long.toString(pid)).inheritIO().start().waitFor() != 0) {
+            throw new IOException("SIG" + name() + " was not sent to process " + pid);
+        }
+    }
+}
