@@ -68,12 +68,17 @@ leaves_nothing() {
   has_no_traces
 }
 
+# both_counted LOG: the totals are right on both clients, and their consumers stopped when they were asked to.
+both_counted() {
+  [[ "$(grep -c 'Every count equals that of a local count' "$1")" = 2 ]] && ! grep -q 'did not stop in time' "$1"
+}
+
 # word_counts: the totals must be right on every client, and the data on several nodes. Not on all: so few words take few tables, of which
 # each goes to the node whose turn it is for the client that makes it.
 word_counts() {
   script run WordCount --producers 1 --consumers 1 "$work/text" | tee "$work/counted"
   ((PIPESTATUS[0] == 0)) || return 1
-  [[ "$(grep -c 'Every count equals that of a local count' "$work/counted")" = 2 ]] &&
+  both_counted "$work/counted" &&
     (($(grep -cE '^client1: node [0-9]+ has [1-9][0-9,]* KiB of the structures' "$work/counted") >= 2))
 }
 
@@ -117,7 +122,7 @@ counting_needs_no_memcached() {
   script start memcached
   wait "$run" || code=$?
   cat "$work/killed" "$work/newcomer"
-  ((code == 0)) && [[ "$(grep -c 'Every count equals that of a local count' "$work/killed")" = 2 ]] &&
+  ((code == 0)) && both_counted "$work/killed" &&
     grep 'memcached .*: connect failed' "$work/newcomer" && until_true "newcomers find the nodes" script status
 }
 
@@ -240,7 +245,7 @@ script_by_ssh() { on_machine client3 "$cluster_dir/$1.sh" --name "$name" "${@:2}
 
 word_counts_by_ssh() {
   script_by_ssh run WordCount --producers 1 --consumers 1 "$work/text" | tee "$work/counted"
-  [[ "$(grep -c 'Every count equals that of a local count' "$work/counted")" = 2 ]]
+  both_counted "$work/counted"
 }
 
 leaves_nothing_by_ssh() {

@@ -62,7 +62,7 @@ final class WordCountTest {
         NodeOptions options = NodeOptions.ofMemory(256 << 20);
         try (MemoryNode node = MemoryNode.start(options.withDevice(options.device().withAddress("127.0.0.1", 0)))) {
             Process demo = start("--node", node.address().toString(), text.toString());
-            assertThat(output(demo)).contains("6 words, 4 different", "Every count equals").doesNotContain("leasehold node");
+            assertThat(output(demo)).contains("6 words, 4 different", "Every count equals").doesNotContain("leasehold node", OVERDUE);
             assertThat(exitCode(demo)).isZero();
         }
     }
@@ -129,7 +129,7 @@ final class WordCountTest {
         Process demo = start("--kill-consumer", beginningOfBook());
         // It had counted chunks, so it was at work, and what it held is among the totals.
         assertThat(output(demo)).containsPattern("consumer 2: [1-9][0-9,]* chunks?, then it was killed")
-                .contains("was killed by signal 9", "Every count equals");
+                .contains("was killed by signal 9", "Every count equals").doesNotContain(OVERDUE);
         assertThat(exitCode(demo)).isZero();
     }
 
@@ -137,7 +137,7 @@ final class WordCountTest {
     void totalsAreRight_consumerKilledFromOutside() throws Exception {
         Process demo = start(beginningOfBook());
         await(demo, "consumer 1").destroyForcibly();
-        assertThat(output(demo)).contains("consumer 1", "was killed by signal 9", "Every count equals");
+        assertThat(output(demo)).contains("consumer 1", "was killed by signal 9", "Every count equals").doesNotContain(OVERDUE);
         assertThat(exitCode(demo)).isZero();
     }
 
