@@ -22,6 +22,7 @@
     <module>trials</module>
     <module>attack</module>
     <module>benchmarks</module>
+    <module>checks</module>
   </modules>
 
   <properties>
@@ -186,6 +187,18 @@
     <plugins>
       <plugin><artifactId>maven-enforcer-plugin</artifactId></plugin>
       <plugin><artifactId>maven-toolchains-plugin</artifactId></plugin>
+      <plugin>
+        <!-- LintTest compiles the new files of each module with this class path. -->
+        <artifactId>maven-dependency-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>test-classpath</id>
+            <phase>test-compile</phase>
+            <goals><goal>build-classpath</goal></goals>
+            <configuration><outputFile>${project.build.directory}/test-classpath</outputFile></configuration>
+          </execution>
+        </executions>
+      </plugin>
     </plugins>
   </build>
 

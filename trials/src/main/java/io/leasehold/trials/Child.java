@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// A JVM that runs a main class of this module, and can be killed and stopped. For one thread.
-final class Child implements AutoCloseable {
+/// A JVM that runs a main class, and can be killed and stopped. For one thread.
+public final class Child implements AutoCloseable {
     /// To the standard error: the standard output belongs to the program.
     private static final List<String> JVM = List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx256m", "-Xlog:disable",
             "-Xlog:all=error:stderr", "--enable-native-access=ALL-UNNAMED");
@@ -26,10 +26,15 @@ final class Child implements AutoCloseable {
     }
 
     static Child start(Class<?> main, Object... arguments) throws IOException {
+        String classPath = System.getProperty("surefire.test.class.path", System.getProperty("java.class.path"));
+        return start(classPath, main.getName(), arguments);
+    }
+
+    /// Starts the class named `main` on the given class path.
+    public static Child start(String classPath, String main, Object... arguments) throws IOException {
         List<String> command = new ArrayList<>(List.of(Path.of(System.getProperty("java.home"), "bin", "java").toString()));
         command.addAll(JVM);
-        String classPath = System.getProperty("surefire.test.class.path", System.getProperty("java.class.path"));
-        command.addAll(List.of("-cp", classPath, main.getName()));
+        command.addAll(List.of("-cp", classPath, main));
         for (Object argument : arguments) {
             command.add(argument.toString());
         }
@@ -37,7 +42,7 @@ final class Child implements AutoCloseable {
     }
 
     /// Writes a line to its standard input; if it has died, nobody reads it.
-    void tell(String line) {
+    public void tell(String line) {
         try {
             input.write(line + "\n");
             input.flush();
@@ -47,7 +52,7 @@ final class Child implements AutoCloseable {
     }
 
     /// What it writes.
-    InputStream output() {
+    public InputStream output() {
         return process.getInputStream();
     }
 
@@ -73,7 +78,7 @@ final class Child implements AutoCloseable {
     }
 
     /// How it ended, or what it is doing.
-    String describe() {
+    public String describe() {
         return "process " + process.pid() + (process.isAlive() ? " runs" : " ended with exit code " + process.exitValue());
     }
 

@@ -1,0 +1,114 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 https://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+
+  <parent>
+    <groupId>io.leasehold</groupId>
+    <artifactId>leasehold-parent</artifactId>
+    <version>0.1.0-SNAPSHOT</version>
+  </parent>
+
+  <artifactId>leasehold-checks</artifactId>
+  <name>Leasehold checks</name>
+  <description>Static analysis of new code, and compatibility with the release; never shipped. See docs/CONTRIBUTING.md</description>
+
+  <properties>
+    <errorprone.version>2.50.0</errorprone.version>
+    <japicmp.version>0.23.1</japicmp.version>
+    <nullaway.version>0.14.3</nullaway.version>
+  </properties>
+
+  <dependencyManagement>
+    <dependencies>
+      <!-- Guava and Error Prone ask for different releases. -->
+      <dependency>
+        <groupId>com.google.errorprone</groupId><artifactId>error_prone_annotations</artifactId><version>${errorprone.version}</version>
+      </dependency>
+    </dependencies>
+  </dependencyManagement>
+
+  <dependencies>
+    <!-- The launcher of child JVMs, and through it the library and the testkit. -->
+    <dependency>
+      <groupId>io.leasehold</groupId><artifactId>leasehold-trials</artifactId><version>${project.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <!-- LintTest needs every module compiled; these four only order the build. -->
+    <dependency>
+      <groupId>io.leasehold</groupId><artifactId>leasehold-attack</artifactId><version>${project.version}</version>
+      <scope>test</scope><type>pom</type>
+      <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+    </dependency>
+    <dependency>
+      <groupId>io.leasehold</groupId><artifactId>leasehold-benchmarks</artifactId><version>${project.version}</version>
+      <scope>test</scope><type>pom</type>
+      <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+    </dependency>
+    <dependency>
+      <groupId>io.leasehold</groupId><artifactId>leasehold-simulation</artifactId><version>${project.version}</version>
+      <scope>test</scope><type>pom</type>
+      <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+    </dependency>
+    <dependency>
+      <groupId>io.leasehold</groupId><artifactId>leasehold-tools</artifactId><version>${project.version}</version>
+      <scope>test</scope><type>pom</type>
+      <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+    </dependency>
+    <!-- The optional dependencies of the library, to compile the release. -->
+    <dependency>
+      <groupId>com.ibm.disni</groupId><artifactId>disni</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.micrometer</groupId><artifactId>micrometer-core</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <!-- Finds common bugs at compile time. -->
+    <dependency>
+      <groupId>com.google.errorprone</groupId><artifactId>error_prone_core</artifactId><version>${errorprone.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <!-- Checks the JSpecify annotations. -->
+    <dependency>
+      <groupId>com.uber.nullaway</groupId><artifactId>nullaway</artifactId><version>${nullaway.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <!-- Knows which changes of a class break binary or source compatibility. -->
+    <dependency>
+      <groupId>com.github.siom79.japicmp</groupId><artifactId>japicmp</artifactId><version>${japicmp.version}</version>
+      <scope>test</scope>
+      <!-- Only XML reports need it, and javac warns about the Class-Path of its manifest. -->
+      <exclusions><exclusion><groupId>org.glassfish.jaxb</groupId><artifactId>jaxb-runtime</artifactId></exclusion></exclusions>
+    </dependency>
+    <!-- Test engine. -->
+    <dependency>
+      <groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId>
+      <scope>test</scope>
+    </dependency>
+  </dependencies>
+
+  <build>
+    <plugins>
+      <plugin>
+        <artifactId>maven-surefire-plugin</artifactId>
+        <configuration>
+          <!-- Error Prone uses the internals of javac. The run is too short to gain from the optimising JIT compiler. -->
+          <argLine>
+            @{argLine} -Xmx2g --enable-native-access=ALL-UNNAMED -XX:TieredStopAtLevel=1
+            --add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED
+            --add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED
+            --add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED
+            --add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED
+            --add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED
+            --add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED
+            --add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED
+            --add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED
+            --add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED
+            --add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED
+          </argLine>
+        </configuration>
+      </plugin>
+    </plugins>
+  </build>
+</project>

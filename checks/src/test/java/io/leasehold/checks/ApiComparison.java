@@ -1,0 +1,98 @@
+package io.leasehold.checks;
+
+import com.google.common.base.Splitter;
+import japicmp.cmp.JApiCmpArchive;
+import japicmp.cmp.JarArchiveComparator;
+import japicmp.cmp.JarArchiveComparatorOptions;
+import japicmp.config.Options;
+import japicmp.model.JApiClass;
+import japicmp.output.stdout.StdoutOutputGenerator;
+import java.io.File;
+import java.io.IOException;
+import java.lang.reflect.Modifier;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/// Finds the changes between two jars that can break a program written against the older one.
+final class ApiComparison {
+    private ApiComparison() {
+    }
+
+    /// Describes each breaking change of the types that a program can name in `packages`.
+    static List<String> breaks(Path oldJar, Path newJar, Set<String> packages) throws IOException, ClassNotFoundException {
+        List<String> breaks = new ArrayList<>();
+        try (URLClassLoader oldClasses = loader(oldJar); URLClassLoader newClasses = loader(newJar)) {
+            for (JApiClass change : japicmp(oldJar, newJar)) {
+                if (change.getOldClass().filter(type -> packages.contains(type.getPackageName())).isEmpty()) {
+                    continue;
+                }
+                Class<?> old = oldClasses.loadClass(change.getFullyQualifiedName());
+                if (!isAccessible(old)) {
+                    continue;
+                }
+                if (!change.isBinaryCompatible() || !change.isSourceCompatible()) {
+                    breaks.add(describe(change));
+                    continue;
+                }
+                String before = shape(old);
+                String after = shape(newClasses.loadClass(old.getName()));
+                if (!before.equals(after)) {
+                    breaks.add(old.getName() + " had " + before + " and has " + after);
+                }
+            }
+        }
+        return breaks;
+    }
+
+    /// Returns what record patterns, exhaustive switches and ordinals depend on. japicmp lets all of it grow.
+    private static String shape(Class<?> type) {
+        if (type.isRecord()) {
+            return "components " + Stream.of(type.getRecordComponents())
+                    .map(component -> component.getGenericType().getTypeName() + " " + component.getName()).toList();
+        }
+        if (type.isEnum()) {
+            return "constants " + Stream.of(type.getEnumConstants()).map(constant -> ((Enum<?>) constant).name()).toList();
+        }
+        return type.isSealed() ? "cases " + Stream.of(type.getPermittedSubclasses()).map(Class::getName).toList() : "no fixed cases";
+    }
+
+    /// The members of a package-private interface are public, yet no program can name them.
+    private static boolean isAccessible(Class<?> type) {
+        return (Modifier.isPublic(type.getModifiers()) || Modifier.isProtected(type.getModifiers()))
+                && (type.getEnclosingClass() == null || isAccessible(type.getEnclosingClass()));
+    }
+
+    private static List<JApiClass> japicmp(Path oldJar, Path newJar) {
+        var options = new JarArchiveComparatorOptions();
+        options.setClassPathMode(JarArchiveComparatorOptions.ClassPathMode.TWO_SEPARATE_CLASSPATHS);
+        options.setOldClassPath(classPath(oldJar));
+        options.setNewClassPath(classPath(newJar));
+        return new JarArchiveComparator(options)
+                .compare(new JApiCmpArchive(oldJar.toFile(), "old"), new JApiCmpArchive(newJar.toFile(), "new"));
+    }
+
+    private static String describe(JApiClass change) {
+        Options options = Options.newDefault();
+        options.setOutputOnlyModifications(true);
+        String details = new StdoutOutputGenerator(options, new ArrayList<>(List.of(change))).generate();
+        // The first line is a heading.
+        return change.getFullyQualifiedName() + " is incompatible:" + details.substring(details.indexOf('\n'));
+    }
+
+    private static URLClassLoader loader(Path jar) throws IOException {
+        List<URL> urls = new ArrayList<>();
+        for (String entry : classPath(jar)) {
+            urls.add(Path.of(entry).toUri().toURL());
+        }
+        return new URLClassLoader(urls.toArray(URL[]::new), ClassLoader.getPlatformClassLoader());
+    }
+
+    private static List<String> classPath(Path jar) {
+        return Splitter.on(File.pathSeparator).splitToList(Project.withLibraries(jar));
+    }
+}

@@ -1,0 +1,39 @@
+package io.leasehold.checks;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import javax.tools.Diagnostic;
+import javax.tools.DiagnosticCollector;
+import javax.tools.JavaCompiler;
+import javax.tools.JavaFileObject;
+import javax.tools.StandardJavaFileManager;
+import javax.tools.ToolProvider;
+
+/// Runs the compiler inside this JVM, so that it warms up once for all modules.
+final class Javac {
+    private Javac() {
+    }
+
+    /// Compiles `sources` on the class path, without module descriptors, and returns the errors and warnings.
+    static List<String> compile(List<Path> sources, String classPath, Path output, String... options) throws IOException {
+        List<Path> units = sources.stream().filter(source -> !source.endsWith("module-info.java")).toList();
+        if (units.isEmpty()) {
+            return List.of();
+        }
+        List<String> all = new ArrayList<>(List.of("-proc:none", "-Xlint:none", "-cp", classPath, "-d", output.toString()));
+        all.addAll(List.of(options));
+        JavaCompiler compiler = ToolProvider.getSystemJavaCompiler();
+        var diagnostics = new DiagnosticCollector<JavaFileObject>();
+        try (StandardJavaFileManager files = compiler.getStandardFileManager(diagnostics, Locale.ROOT, UTF_8)) {
+            boolean succeeded = compiler.getTask(null, files, diagnostics, all, null, files.getJavaFileObjectsFromPaths(units)).call();
+            List<String> findings = diagnostics.getDiagnostics().stream().filter(one -> one.getKind() != Diagnostic.Kind.NOTE)
+                    .map(one -> "\n" + one).toList();
+            return succeeded || !findings.isEmpty() ? findings : List.of("javac crashed; see the standard error");
+        }
+    }
+}
