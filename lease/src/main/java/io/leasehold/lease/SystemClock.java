@@ -1,6 +1,7 @@
 package io.leasehold.lease;
 
 import java.time.Duration;
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /// The one place of this module that asks the system for the time.
@@ -14,8 +15,8 @@ final class SystemClock {
     private SystemClock() {
     }
 
-    /// The nanoseconds of `time`, cut to what can be added to an instant.
+    /// The nanoseconds of `time`, at least 0 and cut to what can be added to an instant.
     static long nanosOf(Duration time) {
-        return time.compareTo(Duration.ofNanos(LONGEST_NANOS)) >= 0 ? LONGEST_NANOS : time.toNanos();
+        return Math.clamp(TimeUnit.NANOSECONDS.convert(time), 0, LONGEST_NANOS);
     }
 }

@@ -1,6 +1,7 @@
 package io.leasehold.rdma;
 
 import java.time.Duration;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /// The end of a wait that has begun.
@@ -13,7 +14,7 @@ record Deadline(long startNanos, long endNanos) {
 
     static Deadline after(Duration timeout) {
         long now = System.nanoTime();
-        return new Deadline(now, now + (timeout.compareTo(LONGEST) < 0 ? timeout : LONGEST).toNanos());
+        return new Deadline(now, now + Math.clamp(TimeUnit.NANOSECONDS.convert(timeout), 0, LONGEST.toNanos()));
     }
 
     /// A wait that counts as begun when this one did, and ends `timeout` from now.

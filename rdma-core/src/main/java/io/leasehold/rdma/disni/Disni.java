@@ -24,6 +24,7 @@ import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.time.Duration;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 
 /// Runs programs written for DiSNI 2.1 on Leasehold's verbs, and hands their objects over.
 ///
@@ -193,7 +194,7 @@ public final class Disni {
     ///         [RdmaError#UNREACHABLE] if no address, route or answer was found, [RdmaError#INVALID_STATE] for any other event;
     ///         the message names event, status, peer, phase and time
     public static RdmaCmEvent await(RdmaEventChannel channel, RdmaCmEvent.EventType expected, Duration timeout) {
-        int millis = Math.clamp(timeout.toMillis(), 0, Integer.MAX_VALUE);
+        int millis = Math.clamp(TimeUnit.MILLISECONDS.convert(timeout), 0, Integer.MAX_VALUE);
         RdmaCmEvent event = own(() -> channel.getCmEvent(millis));
         if (event == null) {
             throw new RdmaException(RdmaError.TIMEOUT, "no " + expected + " within " + millis
