@@ -13,6 +13,10 @@ import org.jspecify.annotations.Nullable;
 ///
 /// They are carried out by a bounded set of virtual threads, in any order: one that has to come after another is chained to its
 /// future. A future fails with [java.util.concurrent.RejectedExecutionException] if 65,536 operations of the handle are pending.
+/// Do not change a key, value or collection until its operation has completed.
+///
+/// If `cancel` returns `true`, the operation has changed nothing and never will; for a write in flight it returns `false`. Completing
+/// a future otherwise, as `orTimeout` does, withdraws an operation that has not begun, but a write in flight may still take effect.
 /// Thread-safe.
 ///
 /// @param <K> the keys
@@ -28,12 +32,12 @@ public final class AsyncRemoteHashMap<K, V> {
 
     /// See [RemoteHashMap#get(Object)].
     public CompletableFuture<@Nullable V> get(K key) {
-        return workers.run(() -> map.get(key));
+        return workers.read(() -> map.get(key));
     }
 
     /// See [RemoteHashMap#containsKey(Object)].
     public CompletableFuture<Boolean> containsKey(K key) {
-        return workers.run(() -> map.containsKey(key));
+        return workers.read(() -> map.containsKey(key));
     }
 
     /// See [RemoteHashMap#put(Object, Object)].
@@ -135,7 +139,7 @@ public final class AsyncRemoteHashMap<K, V> {
 
     /// See [RemoteHashMap#getAll(Collection)].
     public CompletableFuture<Map<K, V>> getAll(Collection<? extends K> keys) {
-        return workers.run(() -> map.getAll(keys));
+        return workers.read(() -> map.getAll(keys));
     }
 
     /// See [RemoteHashMap#putAll(Map)].
@@ -153,6 +157,6 @@ public final class AsyncRemoteHashMap<K, V> {
 
     /// See [RemoteHashMap#mappingCount()].
     public CompletableFuture<Long> mappingCount() {
-        return workers.run(map::mappingCount);
+        return workers.read(map::mappingCount);
     }
 }

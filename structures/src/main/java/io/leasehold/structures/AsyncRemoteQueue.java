@@ -12,9 +12,14 @@ import org.jspecify.annotations.Nullable;
 /// A [RemoteQueue] whose methods return at once and answer by a future.
 ///
 /// Operations are carried out by a bounded number of virtual threads; those that wait for elements or room hold none meanwhile.
-/// Operations that are pending together happen in any order. Cancelling a future, or letting it time out, withdraws the operation
-/// unless it is being carried out: then it takes effect, and an element that it took goes to the next caller that takes one from
-/// the same `RemoteQueue`, or, with [DeliveryMode#ACKNOWLEDGED], to anybody. Thread-safe.
+/// Operations that are pending together happen in any order. Thread-safe.
+///
+/// If `cancel` returns `true`, the operation has put, taken or received no element, and never will. If a waiting operation has a
+/// request in flight, `cancel` waits up to a second for the response. After `false`, the future tells the outcome: the result of that
+/// request, or cancellation if the operation would have gone on waiting. Cancelling a dependent stage does not reach the operation.
+///
+/// `orTimeout`, `completeOnTimeout`, `complete` and `completeExceptionally` withdraw an operation too, and never block. If a request
+/// that takes elements is in flight, they yield to its result, so that no element is lost. A put in flight may still take effect.
 ///
 /// @param <E> the elements
 public final class AsyncRemoteQueue<E> {
@@ -38,8 +43,7 @@ public final class AsyncRemoteQueue<E> {
 
     /// As [RemoteQueue#offer(Object, long, java.util.concurrent.TimeUnit)].
     public CompletableFuture<Boolean> offer(E element, Duration timeout) {
-        return workers.attempt(() -> queue.offer(element) ? Boolean.TRUE : null, timeout.toNanos(), Boolean.FALSE, isPut -> {
-        });
+        return workers.write(() -> queue.offer(element) ? Boolean.TRUE : null, Durations.nanos(timeout), Boolean.FALSE);
     }
 
     /// As [RemoteQueue#addAll(Collection)].
@@ -63,7 +67,7 @@ public final class AsyncRemoteQueue<E> {
         if (queue.isAcknowledged()) {
             return pollClaimed(timeout);
         }
-        return workers.<@Nullable E>attempt(queue::poll, timeout.toNanos(), null, this::takeBack);
+        return workers.<@Nullable E>attempt(queue::poll, Durations.nanos(timeout), null, this::takeBack);
     }
 
     /// Acknowledges when the future has the element: until then it comes back if anything happens.
@@ -73,7 +77,7 @@ public final class AsyncRemoteQueue<E> {
             Delivery<E> delivery = queue.receiveNow();
             claimed.set(delivery);
             return delivery == null ? null : delivery.value();
-        }, timeout.toNanos(), null, element -> Objects.requireNonNull(claimed.get()).release());
+        }, Durations.nanos(timeout), null, element -> Objects.requireNonNull(claimed.get()).release());
         future.thenAccept(element -> {
             if (element != null) {
                 Objects.requireNonNull(claimed.get()).acknowledge();
@@ -95,7 +99,13 @@ public final class AsyncRemoteQueue<E> {
         }
         return workers.attempt(() -> {
             List<E> drained = new ArrayList<>();
-            queue.drainTo(drained, most);
+            try {
+                queue.drainTo(drained, most);
+            } catch (RuntimeException e) {
+                // A failed future cannot deliver the elements that were taken before the failure.
+                drained.forEach(queue::takeBack);
+                throw e;
+            }
             return drained;
         }, 0, List.of(), drained -> drained.forEach(queue::takeBack));
     }
@@ -114,9 +124,9 @@ public final class AsyncRemoteQueue<E> {
         return future;
     }
 
-    /// As [RemoteQueue#receive(Duration)]. A delivery that nobody takes is released.
+    /// As [RemoteQueue#receive(Duration)].
     public CompletableFuture<@Nullable Delivery<E>> receive(Duration timeout) {
-        return workers.<@Nullable Delivery<E>>attempt(queue::receiveNow, timeout.toNanos(), null, delivery -> {
+        return workers.<@Nullable Delivery<E>>attempt(queue::receiveNow, Durations.nanos(timeout), null, delivery -> {
             if (delivery != null) {
                 delivery.release();
             }

@@ -1,13 +1,16 @@
 package io.leasehold.structures;
 
+import com.google.common.util.concurrent.Uninterruptibles;
+import io.leasehold.structures.OperationFuture.Kind;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -17,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 /// when idle.
 ///
 /// An operation that has to wait for others ([#attempt]) gives its thread back between two attempts, so any number of waiting
-/// operations leaves room for those that would end their wait. A future that somebody else completes (`cancel`, `orTimeout`)
-/// withdraws its operation unless that is on a thread; then it takes effect all the same. Thread-safe.
+/// operations leaves room for those that would end their wait. [OperationFuture] says what happens when a caller completes a
+/// future (`cancel`, `orTimeout`). Thread-safe.
 final class AsyncWorkers implements AutoCloseable {
     /// Threads of one structure. An operation holds one while its verbs are in flight, so this bounds the doorbells that are.
     static final int THREADS_MAX = 32;
@@ -34,6 +37,7 @@ final class AsyncWorkers implements AutoCloseable {
     private final ScheduledThreadPoolExecutor threads;
     private final Set<Operation<?>> pending = ConcurrentHashMap.newKeySet();
     private final AtomicInteger count = new AtomicInteger();
+    private final CountDownLatch closed = new CountDownLatch(1);
 
     /// @param name the structure's, for threads and messages
     /// @param clock [Memory#clock()] of the structure
@@ -51,32 +55,44 @@ final class AsyncWorkers implements AutoCloseable {
     /// The future fails with [RejectedExecutionException] if [#PENDING_MAX] operations are pending, and with
     /// [IllegalStateException] if the structure is closed before the operation has begun.
     <T extends @Nullable Object> CompletableFuture<T> run(Supplier<? extends T> operation) {
-        return submit(new Operation<>(operation, 0, null, answer -> {
-        }));
+        return write(operation, 0, null);
+    }
+
+    /// As [#run], for an operation that changes nothing.
+    <T extends @Nullable Object> CompletableFuture<T> read(Supplier<? extends T> operation) {
+        return submit(new Operation<>(Kind.READ, operation, 0, null, _ -> { }));
+    }
+
+    /// As [#attempt], for an operation that takes no elements.
+    <T extends @Nullable Object> CompletableFuture<T> write(Supplier<? extends T> attempt, long timeoutNanos, @Nullable T otherwise) {
+        return submit(new Operation<>(Kind.WRITE, attempt, timeoutNanos, otherwise, _ -> { }));
     }
 
     /// Runs `attempt` until it returns something other than `null`, and completes with that, or with `otherwise` when
     /// `timeoutNanos` have passed. It is made at least once, and stays on no thread between attempts.
     ///
-    /// @param undelivered gets an answer, not `null`, that the future could not take because somebody else had completed it
+    /// @param undelivered gets an answer, not `null`, that the future could not take because a caller had forced its outcome
+    ///     (`obtrudeValue`, `completeAsync`)
     <T extends @Nullable Object> CompletableFuture<T> attempt(Supplier<? extends T> attempt, long timeoutNanos,
             @Nullable T otherwise, Consumer<? super T> undelivered) {
-        return submit(new Operation<>(attempt, timeoutNanos, otherwise, undelivered));
+        return submit(new Operation<>(Kind.TAKE, attempt, timeoutNanos, otherwise, undelivered));
     }
 
-    /// Runs `task` again and again, with a pause in between, until the structure is closed. What it throws ends it.
-    void repeat(Runnable task, long pauseNanos) {
-        try {
-            threads.scheduleWithFixedDelay(task, pauseNanos, pauseNanos, TimeUnit.NANOSECONDS);
-        } catch (RejectedExecutionException e) {
-            // Closed: there is nothing to do any more.
-        }
+    /// Runs `task` again and again, with a pause in between, until it returns `false` or the structure is closed.
+    void repeat(BooleanSupplier task, long pauseNanos) {
+        // The pool would start another thread at each repetition.
+        threads.getThreadFactory().newThread(() -> {
+            boolean more = true;
+            while (more && !Uninterruptibles.awaitUninterruptibly(closed, pauseNanos, TimeUnit.NANOSECONDS)) {
+                more = task.getAsBoolean();
+            }
+        }).start();
     }
 
     private <T extends @Nullable Object> CompletableFuture<T> submit(Operation<T> operation) {
         if (count.incrementAndGet() > PENDING_MAX) {
             count.decrementAndGet();
-            operation.future.completeExceptionally(
+            operation.future.fail(
                     new RejectedExecutionException(name + " has " + PENDING_MAX + " asynchronous operations pending"));
             return operation.future;
         }
@@ -92,22 +108,22 @@ final class AsyncWorkers implements AutoCloseable {
     /// Lets operations that are on a thread end by themselves; fails all others.
     @Override
     public void close() {
+        closed.countDown();
         threads.shutdown();
         pending.forEach(Operation::failUnlessOnThread);
     }
 
     private final class Operation<T extends @Nullable Object> {
-        final CompletableFuture<T> future = new CompletableFuture<>();
+        final OperationFuture<T> future;
         private final Supplier<? extends T> attempt;
         private final Consumer<? super T> undelivered;
         private final long begin = clock.getAsLong();
         private final long timeoutNanos;
         private final @Nullable T otherwise;
-        /// Set while the operation is on a thread, and when it has been failed by [#close()].
-        private final AtomicBoolean taken = new AtomicBoolean();
         private long waitNanos = WAIT_NANOS_MIN;
 
-        Operation(Supplier<? extends T> attempt, long timeoutNanos, @Nullable T otherwise, Consumer<? super T> undelivered) {
+        Operation(Kind kind, Supplier<? extends T> attempt, long timeoutNanos, @Nullable T otherwise, Consumer<? super T> undelivered) {
+            future = new OperationFuture<>(kind, timeoutNanos > 0);
             this.attempt = attempt;
             this.timeoutNanos = timeoutNanos;
             this.otherwise = otherwise;
@@ -123,34 +139,35 @@ final class AsyncWorkers implements AutoCloseable {
         }
 
         private void step() {
-            if (future.isDone() || !taken.compareAndSet(false, true)) {
+            if (!future.beginAttempt()) {
                 return;
             }
             try {
                 T answer = attempt.get();
                 long left = timeoutNanos - (clock.getAsLong() - begin);
                 if (answer != null) {
-                    if (!future.complete(answer)) {
+                    if (!future.succeed(answer)) {
                         undelivered.accept(answer);
                     }
                     return;
                 }
                 if (left <= 0) {
-                    future.complete(otherwise);
+                    future.succeed(otherwise);
                     return;
                 }
                 long delay = Math.min(waitNanos, left);
                 waitNanos = Math.min(waitNanos * 2, WAIT_NANOS_MAX);
-                taken.set(false);
-                schedule(delay);
+                if (!future.endAttempt()) {
+                    schedule(delay);
+                }
             } catch (Throwable e) {
-                future.completeExceptionally(e);
+                future.fail(e);
             }
         }
 
         void failUnlessOnThread() {
-            if (taken.compareAndSet(false, true)) {
-                future.completeExceptionally(
+            if (future.beginAttempt()) {
+                future.fail(
                         new IllegalStateException(name + " was closed before the operation began or while it waited"));
             }
         }

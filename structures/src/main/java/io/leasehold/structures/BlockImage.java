@@ -33,17 +33,22 @@ final class BlockImage<K, V> {
 
     /// Begins the block of another entry.
     ///
+    /// @param stored see [Intent#storedKey()]
     /// @throws IllegalArgumentException if the key is too long
-    void key(K key) {
+    void key(K key, @Nullable MemorySegment stored) {
         hasValue = false;
         valueBytes = 0;
-        keyBytes = codecs.keys().encodedBytes(key);
+        keyBytes = stored == null ? codecs.keys().encodedBytes(key) : (int) stored.byteSize();
         if (keyBytes > KeyValueBlock.KEY_BYTES_MAX) {
             throw new IllegalArgumentException(
                     "key of " + keyBytes + " bytes is longer than the limit of " + KeyValueBlock.KEY_BYTES_MAX);
         }
         reserve(KeyValueBlock.HEADER_BYTES + keyBytes);
-        codecs.keys().encode(key, keySlice());
+        if (stored == null) {
+            codecs.keys().encode(key, keySlice());
+        } else {
+            keySlice().copyFrom(stored);
+        }
         hash = hasher.hashBytesToLong(bytes, KeyValueBlock.HEADER_BYTES, keyBytes);
     }
 

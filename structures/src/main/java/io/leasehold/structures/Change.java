@@ -1,6 +1,7 @@
 package io.leasehold.structures;
 
 import java.lang.foreign.MemorySegment;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// The operations whose outcome depends only on whether there is an entry and on its bytes. Can be used again for another one.
@@ -32,13 +33,14 @@ final class Change<V> implements Intent<V> {
     private final Codec<V> codec;
     private Kind kind;
     private @Nullable V value;
-    private final @Nullable MemorySegment expected;
+    private final @Nullable Predicate<MemorySegment> expected;
     private long lifeNanos;
+    private @Nullable MemorySegment storedKey;
     private @Nullable V previous;
     private boolean wasPresent;
     private Action action = Action.KEEP;
 
-    private Change(Kind kind, Codec<V> codec, @Nullable V value, @Nullable MemorySegment expected, long lifeNanos) {
+    private Change(Kind kind, Codec<V> codec, @Nullable V value, @Nullable Predicate<MemorySegment> expected, long lifeNanos) {
         this.codec = codec;
         this.kind = kind;
         this.value = value;
@@ -52,6 +54,10 @@ final class Change<V> implements Intent<V> {
 
     static <V> Change<V> contains(Codec<V> codec) {
         return new Change<>(Kind.CONTAINS, codec, null, null, 0);
+    }
+
+    static <V> Change<V> contains(Codec<V> codec, Predicate<MemorySegment> expected) {
+        return new Change<>(Kind.GET, codec, null, expected, 0);
     }
 
     static <V> Change<V> put(Codec<V> codec, V value, long lifeNanos) {
@@ -70,7 +76,7 @@ final class Change<V> implements Intent<V> {
         return new Change<>(Kind.REPLACE, codec, value, null, lifeNanos);
     }
 
-    static <V> Change<V> replace(Codec<V> codec, MemorySegment expected, V value, long lifeNanos) {
+    static <V> Change<V> replace(Codec<V> codec, Predicate<MemorySegment> expected, V value, long lifeNanos) {
         return new Change<>(Kind.REPLACE_EQUAL, codec, value, expected, lifeNanos);
     }
 
@@ -82,7 +88,7 @@ final class Change<V> implements Intent<V> {
         return new Change<>(Kind.DELETE, codec, null, null, 0);
     }
 
-    static <V> Change<V> remove(Codec<V> codec, MemorySegment expected) {
+    static <V> Change<V> remove(Codec<V> codec, Predicate<MemorySegment> expected) {
         return new Change<>(Kind.REMOVE_EQUAL, codec, null, expected, 0);
     }
 
@@ -91,6 +97,7 @@ final class Change<V> implements Intent<V> {
     /// @param newValue the value to write, if `newKind` writes one
     void become(Kind newKind, @Nullable V newValue, long newLifeNanos) {
         kind = newKind;
+        storedKey = null;
         value = newValue;
         lifeNanos = newLifeNanos;
         previous = null;
@@ -115,6 +122,7 @@ final class Change<V> implements Intent<V> {
         return kind == Kind.GET;
     }
 
+    /// Whether there was an entry, with the expected value if the operation expects one.
     boolean wasPresent() {
         return wasPresent;
     }
@@ -122,6 +130,17 @@ final class Change<V> implements Intent<V> {
     /// Whether the operation, when it ended, had changed the entry.
     boolean hasChanged() {
         return action != Action.KEEP;
+    }
+
+    /// Addresses the entry by the stored bytes of its key.
+    Change<V> at(Stored<?> key) {
+        storedKey = key.bytes();
+        return this;
+    }
+
+    @Override
+    public @Nullable MemorySegment storedKey() {
+        return storedKey;
     }
 
     @Override
@@ -153,7 +172,8 @@ final class Change<V> implements Intent<V> {
     public Action present(MemorySegment bytes) {
         wasPresent = true;
         if (expected != null) {
-            action = expected.mismatch(bytes) < 0 ? kind.present : Action.KEEP;
+            wasPresent = expected.test(bytes);
+            action = wasPresent ? kind.present : Action.KEEP;
         } else {
             previous = readsValue() ? codec.decode(bytes) : null;
             action = kind.present;

@@ -22,7 +22,7 @@ final class Deadline {
     }
 
     Duration remaining() {
-        Duration left = timeout.minusNanos(elapsedNanos());
+        Duration left = Duration.ofNanos(Durations.nanos(timeout) - elapsedNanos());
         return left.isNegative() ? Duration.ZERO : left;
     }
 
@@ -31,7 +31,7 @@ final class Deadline {
     /// @throws LeaseConflictException if there is no time for it
     void retry(String phase, @Nullable Throwable cause) {
         retries++;
-        if (elapsedNanos() > timeout.toNanos()) {
+        if (elapsedNanos() > Durations.nanos(timeout)) {
             throw LeaseConflictException.of(operation + " did not end within " + timeout + ": " + retries + " retries in "
                     + Duration.ofNanos(elapsedNanos()) + ", last in phase " + phase
                     + "; a longer timeout helps if leases are long or the node is loaded", cause);

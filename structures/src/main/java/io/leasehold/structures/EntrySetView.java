@@ -1,8 +1,10 @@
 package io.leasehold.structures;
 
 import java.util.AbstractSet;
+import java.util.Collection;
 import java.util.Iterator;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Spliterator;
 import java.util.Spliterators;
 import java.util.function.Predicate;
@@ -10,14 +12,16 @@ import java.util.function.Predicate;
 /// The entries of a map.
 final class EntrySetView<K, V> extends AbstractSet<Map.Entry<K, V>> {
     private final RemoteHashMap<K, V> map;
+    private final StoredEntries<K, V> entries;
 
-    EntrySetView(RemoteHashMap<K, V> map) {
+    EntrySetView(RemoteHashMap<K, V> map, StoredEntries<K, V> entries) {
         this.map = map;
+        this.entries = entries;
     }
 
     @Override
     public Iterator<Map.Entry<K, V>> iterator() {
-        return map.iterator();
+        return new MappedIterator<>(entries.iterator(), entry -> entry);
     }
 
     @Override
@@ -39,23 +43,29 @@ final class EntrySetView<K, V> extends AbstractSet<Map.Entry<K, V>> {
     @Override
     public boolean contains(Object entry) {
         return entry instanceof Map.Entry<?, ?> other && other.getKey() != null && other.getValue() != null
-                && map.containsEntry(other.getKey(), other.getValue());
+                && entries.contains(other);
     }
 
     @Override
     public boolean remove(Object entry) {
         return entry instanceof Map.Entry<?, ?> other && other.getKey() != null && other.getValue() != null
-                && map.remove(other.getKey(), other.getValue());
+                && entries.remove(other);
     }
 
     @Override
     public boolean removeIf(Predicate<? super Map.Entry<K, V>> filter) {
-        boolean removed = false;
-        for (Map.Entry<K, V> entry : this) {
-            // Only if it still has the value that was tested.
-            removed |= filter.test(entry) && map.remove(entry.getKey(), entry.getValue());
-        }
-        return removed;
+        return entries.removeIf(Objects.requireNonNull(filter, "filter"));
+    }
+
+    @Override
+    public boolean removeAll(Collection<?> unwanted) {
+        return size() > unwanted.size() ? StoredEntries.removeEach(unwanted, this::remove)
+                : entries.removeIf(entries.in(unwanted));
+    }
+
+    @Override
+    public boolean retainAll(Collection<?> wanted) {
+        return entries.removeIf(entries.in(wanted).negate());
     }
 
     @Override

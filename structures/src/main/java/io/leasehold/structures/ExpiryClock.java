@@ -1,6 +1,5 @@
 package io.leasehold.structures;
 
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
@@ -13,9 +12,7 @@ final class ExpiryClock {
 
     private final LongSupplier nodeNanos;
     private final AtomicLong latest;
-    private final AtomicBoolean isInUse = new AtomicBoolean();
-    private volatile Runnable whenInUse = () -> {
-    };
+    private volatile boolean isInUse;
 
     /// @param nodeNanos [Memory#nodeClock()]
     ExpiryClock(LongSupplier nodeNanos) {
@@ -23,9 +20,9 @@ final class ExpiryClock {
         latest = new AtomicLong(nodeNanos.getAsLong());
     }
 
-    /// Has `action` run once, as soon as this client writes or meets an entry that expires.
-    void whenInUse(Runnable action) {
-        whenInUse = action;
+    /// Whether this client has written or read an entry that expires.
+    boolean isInUse() {
+        return isInUse;
     }
 
     long now() {
@@ -63,8 +60,8 @@ final class ExpiryClock {
     }
 
     private void note() {
-        if (!isInUse.get() && isInUse.compareAndSet(false, true)) {
-            whenInUse.run();
+        if (!isInUse) {
+            isInUse = true;
         }
     }
 }

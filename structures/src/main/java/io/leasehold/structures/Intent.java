@@ -1,6 +1,7 @@
 package io.leasehold.structures;
 
 import java.lang.foreign.MemorySegment;
+import org.jspecify.annotations.Nullable;
 
 /// What an operation means to do with the entry of one key. It is asked when the state of the entry is known, and again if
 /// another client changed that first. For one operation on one thread.
@@ -16,6 +17,9 @@ sealed interface Intent<V> permits Change, Remapping {
         /// Remove it.
         REMOVE
     }
+
+    /// The bytes of the key as a scan read them, or `null` if the operation has to encode its key.
+    @Nullable MemorySegment storedKey();
 
     /// Whether it may change the entry.
     boolean writes();

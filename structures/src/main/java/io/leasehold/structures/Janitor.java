@@ -7,6 +7,7 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
 import java.time.Duration;
+import java.util.function.LongSupplier;
 
 /// Removes entries that have expired: a role that one client at a time has, by an exclusive lease on the janitor's words in the
 /// root of the map. If it dies, another takes over where it was, when the lease has ended and the next round is due.
@@ -82,15 +83,57 @@ final class Janitor {
         long removed = 0;
         int slots = 0;
         do {
-            // The cursor is a suffix with its bits reversed: so a split divides what is ahead, and puts nothing behind.
-            long suffix = Long.reverse(cursor) >>> Long.SIZE - HashBits.DEPTH_MAX;
-            removed += clean(suffix, deadline);
-            int below = HashBits.DEPTH_MAX - subtable.depth();
-            cursor = (cursor >>> below) + 1 << below & (1L << HashBits.DEPTH_MAX) - 1;
+            long suffix = suffix(cursor);
+            removed += retrying(deadline, () -> clean(suffix, deadline));
+            cursor = behindSubtable(cursor);
             role.writeWord(root().janitorAddress(), cursor);
             slots += context.shape().slots();
         } while (slots + context.shape().slots() <= SLOTS_PER_ROUND && cursor != 0);
         return removed;
+    }
+
+    /// The cursor is a suffix with its bits reversed: so a split divides what is ahead, and puts nothing behind.
+    private static long suffix(long cursor) {
+        return Long.reverse(cursor) >>> Long.SIZE - HashBits.DEPTH_MAX;
+    }
+
+    private long behindSubtable(long cursor) {
+        int below = HashBits.DEPTH_MAX - subtable.depth();
+        return (cursor >>> below) + 1 << below & (1L << HashBits.DEPTH_MAX) - 1;
+    }
+
+    /// Cleans the subtable at `cursor` without taking the role, so it writes nothing to a map in which nothing has expired.
+    ///
+    /// @return the cursor of the next subtable
+    long sample(long cursor) {
+        Deadline deadline = context.deadline("cleaning");
+        retrying(deadline, () -> clean(suffix(cursor), deadline));
+        return behindSubtable(cursor);
+    }
+
+    /// An idle handle holds no leases, and an access has to start over after it acquires one.
+    private static long retrying(Deadline deadline, LongSupplier step) {
+        while (true) {
+            try {
+                return step.getAsLong();
+            } catch (StaleAccess e) {
+                deadline.retry("cleaning", e);
+            }
+        }
+    }
+
+    /// Whether the root shows that the map has had entries that expire: only then does a client set the due time.
+    boolean isAnnounced() {
+        return retrying(context.deadline("cleaning"), () -> word(root().janitorDueAddress())) != 0;
+    }
+
+    /// Makes a round due, unless a client has set the due time before.
+    void announce() {
+        if (!isAnnounced()) {
+            try (Exclusive role = memory.exclusive(root().janitorAddress(), MapRoot.JANITOR_BYTES, Duration.ZERO)) {
+                role.writeWord(root().janitorDueAddress(), context.expiry().now() | 1);
+            }
+        }
     }
 
     /// Removes what has expired in the subtable with the keys of `suffix`.

@@ -1,22 +1,27 @@
 package io.leasehold.structures;
 
 import java.util.AbstractSet;
+import java.util.Collection;
 import java.util.Iterator;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Spliterator;
 import java.util.Spliterators;
+import java.util.function.Predicate;
 
 /// The keys of a map.
 final class KeySetView<K, V> extends AbstractSet<K> {
     private final RemoteHashMap<K, V> map;
+    private final StoredEntries<K, V> entries;
 
-    KeySetView(RemoteHashMap<K, V> map) {
+    KeySetView(RemoteHashMap<K, V> map, StoredEntries<K, V> entries) {
         this.map = map;
+        this.entries = entries;
     }
 
     @Override
     public Iterator<K> iterator() {
-        return new MappedIterator<>(map.iterator(), Map.Entry::getKey);
+        return new MappedIterator<>(entries.iterator(), Map.Entry::getKey);
     }
 
     @Override
@@ -43,6 +48,23 @@ final class KeySetView<K, V> extends AbstractSet<K> {
     @Override
     public boolean remove(Object key) {
         return map.deleteKey(key);
+    }
+
+    @Override
+    public boolean removeIf(Predicate<? super K> filter) {
+        Objects.requireNonNull(filter, "filter");
+        return entries.removeKeys(key -> filter.test(key.value()));
+    }
+
+    @Override
+    public boolean removeAll(Collection<?> unwanted) {
+        return size() > unwanted.size() ? StoredEntries.removeEach(unwanted, this::remove)
+                : entries.removeKeys(entries.keys().in(unwanted));
+    }
+
+    @Override
+    public boolean retainAll(Collection<?> wanted) {
+        return entries.removeKeys(entries.keys().in(wanted).negate());
     }
 
     @Override

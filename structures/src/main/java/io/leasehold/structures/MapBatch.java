@@ -80,6 +80,10 @@ public final class MapBatch<K, V> {
         return add(key, Change.Kind.DELETE, null, 0);
     }
 
+    void deleteStored(Stored<K> key) {
+        changes.get(delete(key.value())).at(key);
+    }
+
     int add(K key, Change.Kind kind, @Nullable V value, long life) {
         if (wasExecuted) {
             throw new IllegalStateException("the batch was executed: clear it first");

@@ -20,18 +20,4 @@ record MapCodecs<K, V>(Codec<K> keys, Codec<V> values, short keyId, short valueI
                     + values.name() + "', which the map has");
         }
     }
-
-    /// The encoding of a value, to compare others with.
-    MemorySegment encode(V value) {
-        MemorySegment encoded = MemorySegment.ofArray(new byte[values.encodedBytes(value)]);
-        values.encode(value, encoded);
-        return encoded;
-    }
-
-    /// Whether `encoded` is what `key` is encoded to.
-    boolean isEncoding(MemorySegment encoded, K key) {
-        MemorySegment expected = MemorySegment.ofArray(new byte[keys.encodedBytes(key)]);
-        keys.encode(key, expected);
-        return expected.mismatch(encoded) < 0;
-    }
 }

@@ -20,6 +20,8 @@ final class MapDriver<K, V> {
     private static final int POOLED_RUNS = 256;
     /// Doorbells that an operation may take before its time is looked at.
     private static final int FREE_ROUNDS = 16;
+    /// Doorbells after which the timeout starts. An operation without retries needs no more, and so never reads the clock for it.
+    private static final int UNTIMED_ROUNDS = 5;
     private static final long PAUSE_NANOS_MIN = 2_000;
     private static final int PAUSE_DOUBLINGS_MAX = 8;
     /// Pauses that a split may take, about 3 ms in all, before whoever waits for it looks whether its owner lives.
@@ -330,6 +332,8 @@ final class MapDriver<K, V> {
                     splitOrWait();
                     if (++rounds > FREE_ROUNDS) {
                         deadline().retry(phase(), null);
+                    } else if (rounds == UNTIMED_ROUNDS) {
+                        deadline();
                     }
                 }
                 return more;

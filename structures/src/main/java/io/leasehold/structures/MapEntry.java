@@ -1,50 +1,60 @@
 package io.leasehold.structures;
 
 import java.util.Map;
-import java.util.Objects;
 
 /// An entry as an iterator met it; setting its value writes to the map.
 final class MapEntry<K, V> implements Map.Entry<K, V> {
-    private final RemoteHashMap<K, V> map;
-    private final K key;
-    private V value;
+    private final StoredEntries<K, V> source;
+    private final Stored<K> key;
+    private Stored<V> value;
 
-    MapEntry(RemoteHashMap<K, V> map, K key, V value) {
-        this.map = map;
+    MapEntry(StoredEntries<K, V> source, Stored<K> key, Stored<V> value) {
+        this.source = source;
         this.key = key;
         this.value = value;
     }
 
-    @Override
-    public K getKey() {
+    StoredEntries<K, V> source() {
+        return source;
+    }
+
+    Stored<K> storedKey() {
         return key;
     }
 
-    @Override
-    public V getValue() {
+    Stored<V> storedValue() {
         return value;
     }
 
     @Override
+    public K getKey() {
+        return key.value();
+    }
+
+    @Override
+    public V getValue() {
+        return value.value();
+    }
+
+    @Override
     public V setValue(V newValue) {
-        V before = value;
-        map.set(key, newValue);
-        value = newValue;
+        V before = getValue();
+        value = source.set(key, newValue);
         return before;
     }
 
     @Override
     public boolean equals(Object other) {
-        return other instanceof Map.Entry<?, ?> entry && key.equals(entry.getKey()) && Objects.equals(value, entry.getValue());
+        return other instanceof Map.Entry<?, ?> entry && getKey().equals(entry.getKey()) && getValue().equals(entry.getValue());
     }
 
     @Override
     public int hashCode() {
-        return key.hashCode() ^ value.hashCode();
+        return getKey().hashCode() ^ getValue().hashCode();
     }
 
     @Override
     public String toString() {
-        return key + "=" + value;
+        return getKey() + "=" + getValue();
     }
 }

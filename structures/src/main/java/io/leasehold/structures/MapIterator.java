@@ -2,20 +2,19 @@ package io.leasehold.structures;
 
 import java.util.Iterator;
 import java.util.List;
-import java.util.Map;
 import java.util.NoSuchElementException;
 import org.jspecify.annotations.Nullable;
 
 /// The iterator behind all views of a map: weakly consistent, as those of [java.util.concurrent.ConcurrentHashMap].
-final class MapIterator<K, V> implements Iterator<Map.Entry<K, V>> {
-    private final RemoteHashMap<K, V> map;
+final class MapIterator<K, V> implements Iterator<MapEntry<K, V>> {
+    private final StoredEntries<K, V> entries;
     private final MapScan<K, V> scan;
     private List<MapScan.Found<K, V>> group = List.of();
     private int position;
-    private @Nullable K last;
+    private @Nullable Stored<K> last;
 
-    MapIterator(RemoteHashMap<K, V> map, MapScan<K, V> scan) {
-        this.map = map;
+    MapIterator(StoredEntries<K, V> entries, MapScan<K, V> scan) {
+        this.entries = entries;
         this.scan = scan;
     }
 
@@ -29,13 +28,13 @@ final class MapIterator<K, V> implements Iterator<Map.Entry<K, V>> {
     }
 
     @Override
-    public Map.Entry<K, V> next() {
+    public MapEntry<K, V> next() {
         if (!hasNext()) {
             throw new NoSuchElementException("the map has no more entries");
         }
         MapScan.Found<K, V> found = group.get(position++);
         last = found.key();
-        return new MapEntry<>(map, found.key(), found.value());
+        return new MapEntry<>(entries, found.key(), found.value());
     }
 
     @Override
@@ -43,7 +42,7 @@ final class MapIterator<K, V> implements Iterator<Map.Entry<K, V>> {
         if (last == null) {
             throw new IllegalStateException("there is no entry to remove: next() was not called since the last remove()");
         }
-        map.delete(last);
+        entries.delete(last);
         last = null;
     }
 }

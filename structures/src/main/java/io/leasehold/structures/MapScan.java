@@ -3,13 +3,15 @@ package io.leasehold.structures;
 import io.leasehold.lease.HeapKind;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
+import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /// A walk through all entries of a map, some at a time. For one thread at a time.
@@ -29,7 +31,7 @@ final class MapScan<K, V> {
     private static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG.withOrder(ByteOrder.LITTLE_ENDIAN);
 
     /// An entry as it was met.
-    record Found<K, V>(K key, V value) {
+    record Found<K, V>(Stored<K> key, Stored<V> value) {
     }
 
     /// Keys that are still to be met: those whose hashes end in the `depth` bits `suffix`, from fingerprint `from` on.
@@ -38,8 +40,8 @@ final class MapScan<K, V> {
 
     private final MapContext<K, V> context;
     private final ArrayDeque<Part> ahead = new ArrayDeque<>();
-    /// The keys of the group that is being read, by hash.
-    private final Map<Long, K> met = new HashMap<>();
+    /// The keys of the group that is being read.
+    private final Set<ByteBuffer> met = new HashSet<>();
     private final SubtableReader subtable;
     private final long[] words;
     /// The positions of the entries in the order of their fingerprints, and where each fingerprint begins in it.
@@ -212,7 +214,7 @@ final class MapScan<K, V> {
         }
         context.codecs().check(block);
         MemorySegment key = KeyValueBlock.key(block);
-        Long hash = KeyValueBlock.hash(block);
+        long hash = KeyValueBlock.hash(block);
         if (HashBits.suffix(hash, part().depth()) != part().suffix()) {
             // Of the merged sibling.
             return;
@@ -220,10 +222,9 @@ final class MapScan<K, V> {
         if (context.expiry().isPast(KeyValueBlock.expiry(block))) {
             return;
         }
-        K decoded = context.codecs().keys().decode(key);
-        K other = met.putIfAbsent(hash, decoded);
-        if (other == null || !context.codecs().isEncoding(key, other)) {
-            group.add(new Found<>(decoded, context.codecs().values().decode(KeyValueBlock.value(block))));
+        Stored<K> stored = Stored.read(context.codecs().keys(), key);
+        if (met.add(stored.content())) {
+            group.add(new Found<>(stored, Stored.read(context.codecs().values(), KeyValueBlock.value(block))));
         }
     }
 }

@@ -30,7 +30,7 @@ final class OwnBlock<K, V> {
     void begin(K key, Intent<V> intent) {
         address = 0;
         position = NONE;
-        image.key(key);
+        image.key(key, intent.storedKey());
         if (intent.isEager()) {
             image.value(intent.value(), expiry.instant(intent.lifeNanos()));
         }

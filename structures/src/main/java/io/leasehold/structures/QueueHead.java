@@ -70,9 +70,11 @@ final class QueueHead<E> {
     /// @return whether nothing waited behind that at some time during the call
     /// @throws OutcomeUnknownException if elements may have been taken that are not in `harvest`: they are lost then, or come back
     boolean take(int most, List<Taken<E>> harvest) {
+        // The wait for the lock counts towards the timeout.
+        Restarts restarts = new Restarts(memory, "taking an element", timeoutNanos);
         lock.lock();
         try {
-            Operation operation = new Operation(Math.min(most, TAKE_MAX), harvest);
+            Operation operation = new Operation(Math.min(most, TAKE_MAX), harvest, restarts);
             if (segments.shape.isAcknowledged()) {
                 operation.takeDue();
             }
@@ -88,7 +90,7 @@ final class QueueHead<E> {
         private final int most;
         private final int ahead;
         private final List<Taken<E>> harvest;
-        private final Restarts restarts = new Restarts(memory, "taking an element", timeoutNanos);
+        private final Restarts restarts;
         private final Turns.Race race = turns.begin();
         private final Taking<E> taking;
         private Cursor at = cursor;
@@ -98,7 +100,8 @@ final class QueueHead<E> {
         private boolean cameBack;
 
         /// @param harvest empty
-        Operation(int most, List<Taken<E>> harvest) {
+        Operation(int most, List<Taken<E>> harvest, Restarts restarts) {
+            this.restarts = restarts;
             this.most = most;
             this.harvest = harvest;
             ahead = Math.max(most, AHEAD_MIN);
@@ -110,7 +113,11 @@ final class QueueHead<E> {
             ElementPlace place = segments.leftovers.pollDue(released, timeoutNanos);
             while (place != null) {
                 taking.claimAgain(place);
-                place = harvest.isEmpty() ? segments.leftovers.pollDue(released, timeoutNanos) : null;
+                if (!harvest.isEmpty()) {
+                    return;
+                }
+                restarts.lostRace();
+                place = segments.leftovers.pollDue(released, timeoutNanos);
             }
         }
 
@@ -198,6 +205,9 @@ final class QueueHead<E> {
             access.next();
             at = at.seen(seen, at.position);
             isFresh = true;
+            if (!at.isSure) {
+                restarts.lostRace();
+            }
             boolean isEmpty = isVacant();
             if (isEmpty && cameBack) {
                 takeDue();

@@ -10,10 +10,10 @@ import org.jspecify.annotations.Nullable;
 /// every 64 elements. For one thread.
 final class QueueIterator<E> implements Iterator<E> {
     private final QueueScan<E> scan;
-    private final ArrayDeque<Taken<E>> ahead = new ArrayDeque<>();
+    private final ArrayDeque<QueueScan.Waiting<E>> ahead = new ArrayDeque<>();
     /// Where to look on; `null` at the end.
     private Segments.@Nullable Place next = new Segments.Place(0, 0);
-    private @Nullable Taken<E> last;
+    private QueueScan.@Nullable Waiting<E> last;
 
     QueueIterator(QueueScan<E> scan) {
         this.scan = scan;
@@ -31,11 +31,15 @@ final class QueueIterator<E> implements Iterator<E> {
 
     @Override
     public E next() {
+        return nextStored().value();
+    }
+
+    Stored<E> nextStored() {
         if (!hasNext()) {
             throw new NoSuchElementException();
         }
         last = ahead.remove();
-        return last.get();
+        return last.element();
     }
 
     /// Removes the element returned last, unless somebody else has taken it.
@@ -46,11 +50,11 @@ final class QueueIterator<E> implements Iterator<E> {
 
     /// As [#remove()], and says whether this call removed it.
     boolean removeLast() {
-        Taken<E> element = last;
+        QueueScan.Waiting<E> element = last;
         if (element == null) {
             throw new IllegalStateException("next() has not been called, or its element has been removed");
         }
         last = null;
-        return scan.remove(element.inQueue());
+        return scan.remove(element.place());
     }
 }

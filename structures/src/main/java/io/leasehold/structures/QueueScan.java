@@ -31,7 +31,7 @@ final class QueueScan<E> {
         memory = segments.memory;
     }
 
-    private Restarts restarts(String operation) {
+    Restarts restarts(String operation) {
         return new Restarts(memory, operation, timeoutNanos);
     }
 
@@ -61,7 +61,7 @@ final class QueueScan<E> {
     }
 
     private interface Look<T> {
-        T at(Access access);
+        T at(Access access, Restarts restarts);
     }
 
     private <T> T look(String operation, Look<T> look) {
@@ -69,7 +69,7 @@ final class QueueScan<E> {
         try (Access access = memory.access()) {
             while (true) {
                 try {
-                    return look.at(access);
+                    return look.at(access, restarts);
                 } catch (StaleAccess | OutOfBoundsException e) {
                     // Out of bounds: a block was recycled before its lease was granted (Protection.BLOCK).
                     restarts.again(e);
@@ -81,7 +81,7 @@ final class QueueScan<E> {
 
     /// Counts the elements that wait; without concurrent changes exact. Two round trips, and one for every 1,024.
     long count() {
-        return look("counting the elements", access -> {
+        return look("counting the elements", (access, _) -> {
             long count = 0;
             for (Segments.Place at = begin(access); at != null;) {
                 SlotPage page = page(access, at);
@@ -94,26 +94,27 @@ final class QueueScan<E> {
 
     /// Whether nothing waited at some time during the call; two round trips.
     boolean isEmpty() {
-        return look("looking whether anything waits", access -> first(access) == null);
+        return look("looking whether anything waits", (access, restarts) -> first(access, restarts) == null);
     }
 
     /// The first element that waits, `null` if the queue was empty at some time during the call. Three round trips.
     @Nullable E peek() {
-        return look("peeking", access -> {
+        return look("peeking", (access, restarts) -> {
             while (true) {
-                ElementPlace place = first(access);
+                ElementPlace place = first(access, restarts);
                 if (place == null) {
                     return null;
                 }
-                List<Taken<E>> found = elements(access, List.of(place));
+                List<Waiting<E>> found = elements(access, List.of(place));
                 if (!found.isEmpty()) {
-                    return found.getFirst().get();
+                    return found.getFirst().element().value();
                 }
+                restarts.lostRace();
             }
         });
     }
 
-    private @Nullable ElementPlace first(Access access) {
+    private @Nullable ElementPlace first(Access access, Restarts restarts) {
         for (Segments.Place at = begin(access); at != null;) {
             SlotPage page = page(access, at);
             int first = page.waiting(at.position()).nextSetBit(0);
@@ -122,13 +123,27 @@ final class QueueScan<E> {
             }
             int vacant = page.firstVacantAnywhere(at.position());
             // What was taken before it may have waited when it was read: the words of a page are not all of one time.
-            at = at.position() < vacant && vacant < page.end ? new Segments.Place(page.segment, vacant) : behind(access, page, at);
+            if (at.position() < vacant && vacant < page.end) {
+                restarts.lostRace();
+                at = new Segments.Place(page.segment, vacant);
+            } else {
+                at = behind(access, page, at);
+            }
         }
         return null;
     }
 
+    /// An element that waits, and its place.
+    record Waiting<E>(Stored<E> element, ElementPlace place) {
+        Waiting {
+            if (element.value() == null) {
+                throw new IllegalStateException("the codec decoded null");
+            }
+        }
+    }
+
     /// Elements that wait, and where to look for more: `null` at the end.
-    record Found<E>(List<Taken<E>> elements, Segments.@Nullable Place next) {
+    record Found<E>(List<Waiting<E>> elements, Segments.@Nullable Place next) {
     }
 
     /// The next elements that wait from a place on, which may have been recycled since it was known: then they are the first that
@@ -136,7 +151,7 @@ final class QueueScan<E> {
     ///
     /// @param from in segment 0 for the first time
     Found<E> find(Segments.Place from) {
-        return look("iterating", access -> {
+        return look("iterating", (access, _) -> {
             Segments.Place first = begin(access);
             // An element of the same segment before `from` was returned already, or came back since.
             Segments.Place at = from.segment() != 0 && SegmentLayout.distance(first.segment(), from.segment()) >= 0 ? from : first;
@@ -157,7 +172,7 @@ final class QueueScan<E> {
     }
 
     /// The elements at `places`, which are of one segment and in order, without those that were taken meanwhile; one round trip.
-    private List<Taken<E>> elements(Access access, List<ElementPlace> places) {
+    private List<Waiting<E>> elements(Access access, List<ElementPlace> places) {
         int[] reads = new int[places.size()];
         for (int i = 0; i < reads.length; i++) {
             ElementPlace place = places.get(i);
@@ -171,11 +186,11 @@ final class QueueScan<E> {
         int slots = segments.addSlots(access, segment, start, end);
         access.execute();
         BitSet waiting = new SlotPage(segment, start, end, access.data(slots)).waiting(places.getFirst().position());
-        List<Taken<E>> elements = new ArrayList<>(reads.length);
+        List<Waiting<E>> elements = new ArrayList<>(reads.length);
         for (int i = 0; i < reads.length; i++) {
             ElementPlace place = places.get(i);
             if (waiting.get(place.position())) {
-                elements.add(new Taken<>(blocks.open(access.data(reads[i]), QueueSlot.runCount(place.run())).get(place.index()), null,
+                elements.add(new Waiting<>(blocks.open(access.data(reads[i]), QueueSlot.runCount(place.run())).stored(place.index()),
                         place));
             }
         }

@@ -57,9 +57,11 @@ final class QueueTail {
     /// @return `false` if the queue was full, at some time during the call, for the first that is not in it
     /// @throws OutcomeUnknownException if it cannot be known whether the next ones that are not in the queue are in it
     boolean put(Outgoing<?> elements) {
+        // The wait for the lock counts towards the timeout.
+        Restarts restarts = new Restarts(memory, "putting an element", timeoutNanos);
         lock.lock();
         try {
-            return new Putting(elements).put();
+            return new Putting(elements, restarts).put();
         } finally {
             lock.unlock();
             segments.recycle(timeoutNanos);
@@ -69,13 +71,14 @@ final class QueueTail {
     /// One call of [#put].
     private final class Putting {
         private final Outgoing<?> elements;
-        private final Restarts restarts = new Restarts(memory, "putting an element", timeoutNanos);
+        private final Restarts restarts;
         private final Turns.Race race = turns.begin();
         private Cursor at = cursor;
         /// Slots that are read behind one that another producer was quicker to fill.
         private int ahead = AHEAD_MIN;
 
-        Putting(Outgoing<?> elements) {
+        Putting(Outgoing<?> elements, Restarts restarts) {
+            this.restarts = restarts;
             this.elements = elements;
         }
 

@@ -14,6 +14,7 @@ final class Remapping<V> implements Intent<V> {
     private final @Nullable Function<V, @Nullable V> whenPresent;
     private final @Nullable Supplier<@Nullable V> whenAbsent;
     private final long lifeNanos;
+    private @Nullable MemorySegment storedKey;
     private @Nullable V result;
 
     /// @param whenPresent from the present value to the new one, or to `null` to remove the entry; `null` to leave it
@@ -29,6 +30,17 @@ final class Remapping<V> implements Intent<V> {
     /// The value after the operation; `null` if there is none.
     @Nullable V result() {
         return result;
+    }
+
+    /// Addresses the entry by the stored bytes of its key.
+    Remapping<V> at(Stored<?> key) {
+        storedKey = key.bytes();
+        return this;
+    }
+
+    @Override
+    public @Nullable MemorySegment storedKey() {
+        return storedKey;
     }
 
     @Override

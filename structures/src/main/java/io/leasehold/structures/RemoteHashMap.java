@@ -1,16 +1,11 @@
 package io.leasehold.structures;
 
-import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.Session;
-import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Iterator;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -31,9 +26,10 @@ import org.jspecify.annotations.Nullable;
 /// once; neither keys nor values can be `null`. It grows and shrinks by itself. Nobody waits for a client that has died: what it had begun,
 /// others undo or finish.
 ///
-/// - Two keys are equal iff their encodings by the codec are. So are two values where the map compares them: in [#remove(Object,
-///   Object)], [#replace(Object, Object, Object)], [#containsValue(Object)] and the views; [#equals(Object)] compares as [Map]
-///   says.
+/// - Two keys are equal iff their encodings by the codec are. Two values match if they are `equals` or have the same encoding: in
+///   [#remove(Object, Object)], [#replace(Object, Object, Object)], [#containsValue(Object)] and the views; [#equals(Object)] compares
+///   as [Map] says. Iterators and bulk operations identify an entry by the bytes that they read, so a caller may change the decoded
+///   key or value in place.
 /// - A key may be encoded in up to 64 KiB, a value in up to 1 MiB.
 /// - The functions given to [#compute] and its kin run in the caller, outside any lock, and run again if another client changes
 ///   the entry meanwhile: they should have no side effects.
@@ -44,8 +40,8 @@ import org.jspecify.annotations.Nullable;
 /// entry that is replaced, computed or merged lives as long as one that is put. The time is the node's, as the session knows it:
 /// when its instant comes an entry is absent for all operations and iterators of a handle, but two clients may disagree about it
 /// for the sum of their [Session#clockUncertainty()]. The time counts from the call. What has expired takes memory, and counts
-/// in [#mappingCount()], until it is replaced or a janitor removes it: a role that one at a time of the handles has which have
-/// written or met such entries.
+/// in [#mappingCount()], until it is replaced or a janitor removes it: a role that the open, writable handles take in turn. A handle
+/// that has neither written nor read such entries checks for them at growing intervals, at most 32 janitor pauses apart.
 ///
 /// Round trips to the node, where nothing is split and others do not change the same entry:
 ///
@@ -78,24 +74,30 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, AutoClose
     private final MapDriver<K, V> driver;
     private final Codec<V> values;
     private final long lifeNanos;
-    private final Resizer resizer;
+    private final StoredEntries<K, V> stored;
+    private final JanitorSchedule janitor;
     private final AsyncWorkers workers;
     private final AsyncRemoteHashMap<K, V> async;
-    private final Set<K> keySet = new KeySetView<>(this);
-    private final Collection<V> valuesView = new ValuesView<>(this);
-    private final Set<Map.Entry<K, V>> entrySet = new EntrySetView<>(this);
+    private final Set<K> keySet;
+    private final Collection<V> valuesView;
+    private final Set<Map.Entry<K, V>> entrySet;
 
     private RemoteHashMap(MapContext<K, V> context) {
         this.context = context;
-        resizer = new Resizer(context);
+        Resizer resizer = new Resizer(context);
         driver = new MapDriver<>(context, resizer);
         values = context.codecs().values();
         lifeNanos = context.options().timeToLive().toNanos();
         workers = new AsyncWorkers("map-" + context.name(), context.memory().clock());
-        if (!context.options().janitorPause().isZero()) {
-            context.expiry().whenInUse(this::employJanitor);
-        }
+        stored = new StoredEntries<>(context, driver, lifeNanos);
+        keySet = new KeySetView<>(this, stored);
+        valuesView = new ValuesView<>(this, stored);
+        entrySet = new EntrySetView<>(this, stored);
         async = new AsyncRemoteHashMap<>(this, workers);
+        janitor = new JanitorSchedule(context, resizer);
+        if (!context.options().janitorPause().isZero()) {
+            janitor.start(workers);
+        }
     }
 
     /// Opens the map `name`, making it if there is none, with the default options.
@@ -208,7 +210,7 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, AutoClose
 
     @Override
     public boolean replace(K key, V oldValue, V newValue) {
-        Change<V> change = Change.replace(values, context.codecs().encode(value(oldValue)), value(newValue), lifeNanos);
+        Change<V> change = Change.replace(values, stored.values().bytesTo(value(oldValue)), value(newValue), lifeNanos);
         return driver.run("replace", key(key), change).hasChanged();
     }
 
@@ -216,7 +218,7 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, AutoClose
     ///
     /// @param timeToLive 1 ms to [MapOptions#TIME_TO_LIVE_MAX], or zero for ever
     public boolean replace(K key, V oldValue, V newValue, Duration timeToLive) {
-        Change<V> change = Change.replace(values, context.codecs().encode(value(oldValue)), value(newValue),
+        Change<V> change = Change.replace(values, stored.values().bytesTo(value(oldValue)), value(newValue),
                 MapOptions.lifeNanos(timeToLive));
         return driver.run("replace", key(key), change).hasChanged();
     }
@@ -229,7 +231,7 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, AutoClose
     @Override
     public boolean remove(Object key, @Nullable Object value) {
         K wanted = key(key);
-        return value != null && driver.run("remove", wanted, Change.remove(values, encoded(value))).hasChanged();
+        return value != null && driver.run("remove", wanted, Change.remove(values, stored.values().bytesTo(value))).hasChanged();
     }
 
     /// Removes the entry of `key`, as [#remove(Object)] does, without reading its value.
@@ -346,17 +348,8 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, AutoClose
 
     /// The number of entries: one round trip. Entries that have expired count until somebody has removed or replaced them.
     public long mappingCount() {
-        Deadline deadline = context.deadline("mappingCount");
-        try (Access access = context.memory().access()) {
-            while (true) {
-                try {
-                    return Math.max(0, context.counters().sum(access));
-                } catch (StaleAccess e) {
-                    access.restart();
-                    deadline.retry("mappingCount", e);
-                }
-            }
-        }
+        janitor.checkSoon();
+        return context.counters().count(context.deadline("mappingCount"));
     }
 
     @Override
@@ -366,42 +359,20 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, AutoClose
 
     @Override
     public boolean containsValue(Object value) {
-        byte[] wanted = bytes(value(cast(value)));
-        for (V other : valuesView) {
-            if (Arrays.equals(wanted, bytes(other))) {
-                return true;
-            }
-        }
-        return false;
+        return stored.containsValue(value(value));
     }
 
-    /// Removes one entry whose value has the encoding of `value`.
-    boolean removeValue(Object value) {
-        byte[] wanted = bytes(value(cast(value)));
-        for (Map.Entry<K, V> entry : entrySet()) {
-            if (Arrays.equals(wanted, bytes(entry.getValue())) && remove(entry.getKey(), entry.getValue())) {
-                return true;
-            }
-        }
-        return false;
-    }
-
-    private byte[] bytes(V value) {
-        return context.codecs().encode(value).toArray(ValueLayout.JAVA_BYTE);
-    }
-
-    boolean containsEntry(Object key, Object value) {
-        V present = get(key);
-        return present != null && Arrays.equals(bytes(present), bytes(cast(value)));
+    /// Replaces each value atomically with what `function` makes of it. The function may change its argument and return it; it runs
+    /// again if another client writes the entry meanwhile. The timeout applies to each entry.
+    @Override
+    public void replaceAll(BiFunction<? super K, ? super V, ? extends V> function) {
+        stored.replaceAll(Objects.requireNonNull(function, "function"));
     }
 
     /// Removes the entries that it meets on a walk through the map; those inserted meanwhile may stay.
     @Override
     public void clear() {
-        MapScan<K, V> scan = new MapScan<>(context);
-        for (List<MapScan.Found<K, V>> group = scan.next(); !group.isEmpty(); group = scan.next()) {
-            removeAll(group.stream().map(MapScan.Found::key).toList());
-        }
+        stored.clear();
     }
 
     @Override
@@ -417,10 +388,6 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, AutoClose
     @Override
     public Set<Map.Entry<K, V>> entrySet() {
         return entrySet;
-    }
-
-    Iterator<Map.Entry<K, V>> iterator() {
-        return new MapIterator<>(this, new MapScan<>(context));
     }
 
     @Override
@@ -461,27 +428,11 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, AutoClose
         return text.toString();
     }
 
-    /// Has this handle do its part in removing what has expired.
-    private void employJanitor() {
-        Janitor janitor = janitor();
-        workers.repeat(() -> {
-            try {
-                janitor.round();
-            } catch (LeaseException _) {
-                // The node or the connection failed: the next round may be luckier, and others have the role too.
-            }
-        }, context.options().janitorPause().toNanos());
-    }
-
-    /// One who removes what has expired, when asked.
-    Janitor janitor() {
-        return new Janitor(context, resizer);
-    }
-
     /// Closes this handle: gives back leases and unused memory. The map stays.
     @Override
     public void close() {
         workers.close();
+        janitor.handOver();
         context.memory().close();
     }
 
@@ -492,14 +443,5 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, AutoClose
     @SuppressWarnings("unchecked")
     private K key(@Nullable Object key) {
         return (K) Objects.requireNonNull(key, "key");
-    }
-
-    @SuppressWarnings("unchecked")
-    private V cast(Object value) {
-        return (V) value;
-    }
-
-    private MemorySegment encoded(Object value) {
-        return context.codecs().encode(cast(value));
     }
 }

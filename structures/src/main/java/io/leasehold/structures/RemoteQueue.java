@@ -6,7 +6,6 @@ import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.Session;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.AbstractQueue;
 import java.util.ArrayList;
@@ -19,6 +18,7 @@ import java.util.Spliterators;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -50,6 +50,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// *Interruption* ends only waiting. If the element was already taken, it is returned and the thread stays interrupted.
 ///
+/// *Equality.* `contains`, `remove` and their bulk forms match elements that are `equals` or have the same encoding.
+///
 /// Null elements are refused; an encoded element has at most 1 MiB. Thread-safe.
 ///
 /// @param <E> the elements
@@ -63,6 +65,7 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
     private final QueueTail tail;
     private final QueueHead<E> head;
     private final QueueScan<E> scan;
+    private final QueueSearch<E> search;
     private final QueueShape shape;
     /// Elements that were taken, not claimed, for a caller that could not be given them; the next caller gets them.
     private final ConcurrentLinkedQueue<E> returned = new ConcurrentLinkedQueue<>();
@@ -79,6 +82,7 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
         tail = new QueueTail(segments, shape.isBounded() ? new Room(segments) : null, timeout.toNanos());
         head = new QueueHead<>(segments, blocks, timeout.toNanos());
         scan = new QueueScan<>(segments, blocks, timeout.toNanos());
+        search = new QueueSearch<>(scan, returned, codec);
         workers = new AsyncWorkers("queue-" + name, memory.clock());
     }
 
@@ -137,7 +141,7 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
     /// Adds an element, waiting for room for the time given.
     @Override
     public boolean offer(E element, long timeout, TimeUnit unit) throws InterruptedException {
-        return offerUntil(element, unit.toNanos(timeout));
+        return offerUntil(element, Durations.nanos(timeout, unit));
     }
 
     private boolean offerUntil(E element, long patienceNanos) throws InterruptedException {
@@ -200,8 +204,10 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
 
     /// What is only received comes back if this process dies before the caller has it.
     private @Nullable E receiveAndAcknowledge() {
+        Restarts restarts = scan.restarts("taking an element");
         Delivery<E> delivery = receiveNow();
         while (delivery != null && !delivery.acknowledge()) {
+            restarts.lostRace();
             delivery = receiveNow();
         }
         return delivery == null ? null : delivery.value();
@@ -241,7 +247,7 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
     /// Takes the first element, waiting for one for the time given.
     @Override
     public @Nullable E poll(long timeout, TimeUnit unit) throws InterruptedException {
-        return waitFor(unit.toNanos(timeout), this::poll);
+        return waitFor(Durations.nanos(timeout, unit), this::poll);
     }
 
     /// Receives the first element for processing, waiting for one for the time given; `null` if there was none. Elements that
@@ -249,7 +255,7 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
     ///
     /// @throws IllegalStateException if the queue's delivery is not [DeliveryMode#ACKNOWLEDGED]
     public @Nullable Delivery<E> receive(Duration timeout) throws InterruptedException {
-        return waitFor(timeout.toNanos(), this::receiveNow);
+        return waitFor(Durations.nanos(timeout), this::receiveNow);
     }
 
     boolean isAcknowledged() {
@@ -308,7 +314,7 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
 
     /// As [#drainTo(Collection, int)], waiting for the first element for the time given: for consumers that work in batches.
     public int drainTo(Collection<? super E> target, int most, Duration timeout) throws InterruptedException {
-        Integer moved = waitFor(timeout.toNanos(), () -> {
+        Integer moved = waitFor(Durations.nanos(timeout), () -> {
             int now = drainTo(target, most);
             return now > 0 || most <= 0 ? now : null;
         });
@@ -408,23 +414,35 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
         } while (!taken.isEmpty());
     }
 
-    /// Removes the first element that equals `element`, from wherever it is. Costs an iteration up to it and three round trips.
+    /// Removes the first element that matches `element`, from wherever it is. Costs an iteration up to it and three round trips.
     @Override
     public boolean remove(@Nullable Object element) {
         requireOpen();
-        if (element == null) {
-            return false;
-        }
-        if (returned.remove(element)) {
-            return true;
-        }
-        QueueIterator<E> iterator = new QueueIterator<>(scan);
-        while (iterator.hasNext()) {
-            if (element.equals(iterator.next()) && iterator.removeLast()) {
-                return true;
-            }
-        }
-        return false;
+        return element != null && search.removeFirst(element);
+    }
+
+    @Override
+    public boolean contains(@Nullable Object element) {
+        requireOpen();
+        return element != null && search.contains(element);
+    }
+
+    @Override
+    public boolean removeIf(Predicate<? super E> filter) {
+        requireOpen();
+        return search.removeIf(Objects.requireNonNull(filter, "filter"));
+    }
+
+    @Override
+    public boolean removeAll(Collection<?> unwanted) {
+        requireOpen();
+        return search.removeAll(unwanted);
+    }
+
+    @Override
+    public boolean retainAll(Collection<?> wanted) {
+        requireOpen();
+        return search.retainAll(wanted);
     }
 
     /// The number of elements that wait; exact if nobody changes the queue. Reads 16 bytes for each.

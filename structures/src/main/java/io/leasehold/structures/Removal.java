@@ -2,7 +2,6 @@ package io.leasehold.structures;
 
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.OutcomeUnknownException;
-import org.jspecify.annotations.Nullable;
 
 /// Removes one element from the midst of a queue whose consumers take several together by a CAS of the first one's slot, and look at
 /// the others only before that. For one thread.
@@ -80,6 +79,8 @@ final class Removal {
                     // Others remove here as well: the pauses decide.
                     restarts.again(new StaleAccess("another client has marked the same element", null));
                 }
+            } else if (QueueSlot.isLeft(hold)) {
+                restarts.lostRace();
             }
         }
     }
@@ -115,9 +116,11 @@ final class Removal {
                 if (segment == place.segment() && position >= place.position()) {
                     return position == place.position();
                 }
-                if (position < page.end
-                        && swap(access, segment, position, page.hold(position), newMark()) == page.hold(position)) {
-                    return true;
+                if (position < page.end) {
+                    if (swap(access, segment, position, page.hold(position), newMark()) == page.hold(position)) {
+                        return true;
+                    }
+                    restarts.lostRace();
                 }
             } else {
                 segment = segments.successor(access, segment);

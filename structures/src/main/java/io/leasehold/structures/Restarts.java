@@ -15,6 +15,7 @@ final class Restarts {
     private final long timeoutNanos;
     private final long begin;
     private int count;
+    private int losses;
 
     /// @param operation what to call the operation in the message
     Restarts(Memory memory, String operation, long timeoutNanos) {
@@ -39,6 +40,16 @@ final class Restarts {
         }
         lost.addSuppressed(obstacle);
         return lost;
+    }
+
+    /// Counts a retry that another client's progress caused, which needs no pause.
+    ///
+    /// @throws LeaseConflictException if the operation's time is up
+    void lostRace() {
+        if (++losses > EAGER && memory.clock().getAsLong() - begin > timeoutNanos) {
+            throw LeaseConflictException.of(operation + " lost " + losses + " races with other clients and timed out after "
+                    + TimeUnit.NANOSECONDS.toMillis(timeoutNanos) + " ms without effect: try again, or raise QueueOptions.timeout", null);
+        }
     }
 
     /// Counts one more.

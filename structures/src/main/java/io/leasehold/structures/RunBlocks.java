@@ -131,13 +131,22 @@ final class RunBlocks<E> {
         ///
         /// @throws IllegalStateException if the block says that it lies outside
         E get(int index) {
+            return codec.decode(bytes(index));
+        }
+
+        /// As [#get], with a copy of the element's bytes.
+        Stored<E> stored(int index) {
+            return Stored.read(codec, bytes(index));
+        }
+
+        private MemorySegment bytes(int index) {
             int from = index == 0 ? 0 : content.get(INT, (index - 1L) * Integer.BYTES);
             int to = content.get(INT, (long) index * Integer.BYTES);
             if (from < 0 || to < from || to > content.byteSize() - (long) count * Integer.BYTES) {
                 throw new IllegalStateException("element block is damaged: element " + index + " lies from " + from + " to " + to
                         + " of " + content.byteSize() + " bytes");
             }
-            return codec.decode(content.asSlice((long) count * Integer.BYTES + from, to - from));
+            return content.asSlice((long) count * Integer.BYTES + from, to - from);
         }
     }
 }

@@ -71,6 +71,20 @@ final class SizeCounters {
         }
     }
 
+    /// Reads the number with an access of its own, and retries until the deadline if a lease ends.
+    long count(Deadline deadline) {
+        try (Access access = memory.access()) {
+            while (true) {
+                try {
+                    return Math.max(0, sum(access));
+                } catch (StaleAccess e) {
+                    access.restart();
+                    deadline.retry("mappingCount", e);
+                }
+            }
+        }
+    }
+
     /// Reads the number: one round trip.
     long sum(Access access) {
         access.next();

@@ -28,6 +28,7 @@ final class SubtableReader {
             MemorySegment.copy(access.data(position), LONG, 0, words, 0, words.length);
             long moved = SubtableShape.movedHeader(words);
             if (moved != 0) {
+                deadline.retry("follow a moved subtable", null);
                 long next = HeaderWord.next(moved, suffix, context.shape().bytes());
                 place = new Directory.Entry(next, HeaderWord.nextDepth(moved), place.since());
             } else if (admits(suffix)) {

@@ -1,8 +1,10 @@
 package io.leasehold.structures;
 
 import java.util.AbstractCollection;
+import java.util.Collection;
 import java.util.Iterator;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Spliterator;
 import java.util.Spliterators;
 import java.util.function.Predicate;
@@ -10,14 +12,16 @@ import java.util.function.Predicate;
 /// The values of a map.
 final class ValuesView<K, V> extends AbstractCollection<V> {
     private final RemoteHashMap<K, V> map;
+    private final StoredEntries<K, V> entries;
 
-    ValuesView(RemoteHashMap<K, V> map) {
+    ValuesView(RemoteHashMap<K, V> map, StoredEntries<K, V> entries) {
         this.map = map;
+        this.entries = entries;
     }
 
     @Override
     public Iterator<V> iterator() {
-        return new MappedIterator<>(map.iterator(), Map.Entry::getValue);
+        return new MappedIterator<>(entries.iterator(), Map.Entry::getValue);
     }
 
     @Override
@@ -42,12 +46,27 @@ final class ValuesView<K, V> extends AbstractCollection<V> {
 
     @Override
     public boolean remove(Object value) {
-        return map.removeValue(value);
+        return entries.removeValue(value);
     }
 
     @Override
     public boolean removeIf(Predicate<? super V> filter) {
-        return map.entrySet().removeIf(entry -> filter.test(entry.getValue()));
+        Objects.requireNonNull(filter, "filter");
+        return removeValues(value -> filter.test(value.value()));
+    }
+
+    @Override
+    public boolean removeAll(Collection<?> unwanted) {
+        return removeValues(entries.values().in(unwanted));
+    }
+
+    @Override
+    public boolean retainAll(Collection<?> wanted) {
+        return removeValues(entries.values().in(wanted).negate());
+    }
+
+    private boolean removeValues(Predicate<Stored<V>> filter) {
+        return entries.removeIf(entry -> filter.test(entry.storedValue()));
     }
 
     @Override

@@ -90,7 +90,8 @@ final class AsyncWorkersTest {
                 returned.countDown();
             });
             begun.await();
-            assertThat(future.cancel(false)).isTrue();
+            assertThat(future.cancel(false)).isFalse();
+            future.obtrudeValue("forced");
             cancelled.countDown();
             returned.await();
             assertThat(back.get()).isEqualTo("element");

@@ -3,13 +3,15 @@ package io.leasehold.structures;
 import io.leasehold.lease.HeapKind;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
 
 /// A simulated node with one map in it, for tests in which a client is stopped at a chosen step while others run.
 final class MapWorld implements AutoCloseable {
-    static final MapOptions OPTIONS = MapOptions.defaults().withGroupsPerSubtable(2).withMaxDepth(8);
+    /// No janitor, whose thread would take steps that the test did not choose.
+    static final MapOptions OPTIONS = MapOptions.defaults().withGroupsPerSubtable(2).withMaxDepth(8).withJanitorPause(Duration.ZERO);
 
     final SimulatedNode node;
     private final MapOptions options;
@@ -20,7 +22,7 @@ final class MapWorld implements AutoCloseable {
     }
 
     MapWorld(MapOptions options, int memoryBytes) {
-        this.options = options;
+        this.options = options.withJanitorPause(Duration.ZERO);
         node = new SimulatedNode(Schedule.free(), memoryBytes, MapRoot.bytes(options.maxDepth()));
         open(client());
     }

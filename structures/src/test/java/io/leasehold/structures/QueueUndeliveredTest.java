@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.LongStream;
@@ -91,7 +92,7 @@ final class QueueUndeliveredTest {
         memory.hook((client, verb, address) -> {
             if (verb.equals("CAS")) {
                 Await.until(Duration.ofSeconds(20), "the future", () -> future.get() != null);
-                future.get().cancel(false);
+                future.get().obtrudeException(new CancellationException());
             }
         });
         future.set(withdrawing.async().take());

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.TestInstance;
 /// splits.
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class RemoteHashMapGuavaTest {
-    private static final MapOptions OPTIONS = MapOptions.defaults().withGroupsPerSubtable(2).withMaxDepth(8);
+    private static final MapOptions OPTIONS = MapWorld.OPTIONS;
 
     private final List<SimulatedMemory> memories = new ArrayList<>();
 

@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /// `-Dleasehold.histories=n` runs n seeds of each kind, `-Dleasehold.seed=s` that seed alone.
 class RemoteHashMapHistoryTest {
     private static final int HISTORIES = Integer.getInteger("leasehold.histories", 60);
-    private static final MapOptions OPTIONS = MapOptions.defaults().withGroupsPerSubtable(2).withMaxDepth(10);
+    private static final MapOptions OPTIONS = MapWorld.OPTIONS.withMaxDepth(10);
     private static final MapOptions VALIDATED = OPTIONS.withNearCache(NearCache.validated(100));
     private static final int CLIENTS = 4;
     private static final int OPERATIONS = 60;

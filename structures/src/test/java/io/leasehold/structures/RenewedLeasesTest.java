@@ -28,7 +28,7 @@ final class RenewedLeasesTest {
 
     @Test
     void aPlaceOfOldIsLookedUpAlone_inABatch() {
-        MapOptions options = MapOptions.defaults();
+        MapOptions options = MapOptions.defaults().withJanitorPause(Duration.ZERO);
         try (MemoryNode node = MemoryNode.start(NodeOptions.ofMemory(64 << 20));
                 Session session = Session.connect(node.address(), SessionOptions.defaults())) {
             WatchedMemory memory = new WatchedMemory(memory(session, options));
@@ -65,7 +65,7 @@ final class RenewedLeasesTest {
     /// One look at the directory tells which subtables there are; of an entry that was seen before it is still known which slot it has.
     @Test
     void aPlaceOfOldIsFoundInOneRoundTrip_onceItsSubtableIsKnownAgain() {
-        MapOptions options = MapOptions.defaults();
+        MapOptions options = MapOptions.defaults().withJanitorPause(Duration.ZERO);
         try (MemoryNode node = MemoryNode.start(NodeOptions.ofMemory(64 << 20));
                 Session session = Session.connect(node.address(), SessionOptions.defaults())) {
             WatchedMemory memory = new WatchedMemory(memory(session, options));
@@ -96,7 +96,7 @@ final class RenewedLeasesTest {
     @Test
     void leasesAreReplacedBeforeTheyEnd_whereTheNodeLetsThemLiveForAShortTimeOnly() {
         Duration maxTerm = Duration.ofSeconds(20);
-        MapOptions options = MapOptions.defaults();
+        MapOptions options = MapOptions.defaults().withJanitorPause(Duration.ZERO);
         try (MemoryNode node = MemoryNode.start(NodeOptions.ofMemory(64 << 20).withTerms(maxTerm, Duration.ofSeconds(5)));
                 Session session = Session.connect(node.address(), SessionOptions.defaults());
                 RemoteHashMap<Long, Long> map = RemoteHashMap.on(memory(session, options), "map", Codec.LONG, Codec.LONG, options)) {

@@ -1,0 +1,128 @@
+package io.leasehold.structures;
+
+import io.leasehold.lease.LeaseException;
+import io.leasehold.lease.LeaseExpiredException;
+import io.leasehold.lease.NoSuchNameException;
+import io.leasehold.lease.NodeUnavailableException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/// Decides when a handle runs the [Janitor], so that expired entries go while any handle is open and other maps pay little.
+///
+/// A handle that knows of entries that expire tries a round at every tick. Any other handle only checks the root, at growing
+/// intervals, for the due time that such handles leave there. A writer may have left without setting it, so some checks also sample
+/// one subtable: the first few, those that find the number of entries changed, and every [#CHECKS_PER_SAMPLE]th.
+///
+/// One thread at a time calls [#tick()]; the other methods are thread-safe.
+final class JanitorSchedule {
+    static final int TICKS_PER_CHECK_MAX = 32;
+    static final int CHECKS_PER_SAMPLE = 16;
+    /// A session that has ended fails as one that is reconnecting does; after this long the schedule takes it for ended.
+    private static final long OUTAGE_NANOS_MAX = TimeUnit.MINUTES.toNanos(2);
+    private static final Logger LOG = System.getLogger(JanitorSchedule.class.getName());
+
+    private final MapContext<?, ?> context;
+    private final Resizer resizer;
+    private volatile boolean isStarted;
+    private volatile boolean isAnnounced;
+    private volatile boolean isCheckRequested;
+    private int ticksPerCheck = 1;
+    private int ticksSinceCheck;
+    private int checksSinceSample;
+    private long sampledCount;
+    private long cursor;
+    private @Nullable Long outageStartNanos;
+
+    JanitorSchedule(MapContext<?, ?> context, Resizer resizer) {
+        this.context = context;
+        this.resizer = resizer;
+    }
+
+    /// Ticks once per janitor pause until `workers` close.
+    void start(AsyncWorkers workers) {
+        isStarted = true;
+        workers.repeat(this::tick, context.options().janitorPause().toNanos());
+    }
+
+    /// Requests a check at the next tick, because a caller reads the size, in which expired entries show.
+    void checkSoon() {
+        isCheckRequested = true;
+    }
+
+    /// Does the work that is due.
+    ///
+    /// @return `false` if the handle can never reach the map again
+    boolean tick() {
+        try {
+            if (outageStartNanos != null) {
+                // Only the root counts: the other nodes of a cluster may come and go.
+                isAnnounced = janitor().isAnnounced();
+                outageStartNanos = null;
+            }
+            if (!needsRounds() && (++ticksSinceCheck >= ticksPerCheck || isCheckRequested)) {
+                check();
+            }
+            if (needsRounds() && janitor().round() != Janitor.NOT_NOW) {
+                isAnnounced = true;
+            }
+        } catch (NoSuchNameException | IllegalStateException e) {
+            log("stops", e);
+            return false;
+        } catch (LeaseExpiredException | NodeUnavailableException e) {
+            log("cannot reach the map", e);
+            long now = context.memory().clock().getAsLong();
+            if (outageStartNanos == null) {
+                outageStartNanos = now;
+            }
+            return now - outageStartNanos < OUTAGE_NANOS_MAX;
+        } catch (StaleAccess | LeaseException e) {
+            log("will try again", e);
+        }
+        return true;
+    }
+
+    private boolean needsRounds() {
+        return isAnnounced || context.expiry().isInUse();
+    }
+
+    private void check() {
+        isCheckRequested = false;
+        ticksSinceCheck = 0;
+        ticksPerCheck = Math.min(2 * ticksPerCheck, TICKS_PER_CHECK_MAX);
+        Janitor janitor = janitor();
+        if (janitor.isAnnounced()) {
+            isAnnounced = true;
+            return;
+        }
+        long count = context.counters().count(context.deadline("cleaning"));
+        boolean isNew = count != sampledCount || (count > 0 && ticksPerCheck < TICKS_PER_CHECK_MAX);
+        if (isNew || ++checksSinceSample >= CHECKS_PER_SAMPLE) {
+            cursor = janitor.sample(cursor);
+            sampledCount = count;
+            checksSinceSample = 0;
+        }
+    }
+
+    /// Tells the other handles of entries that expire, if this one closes before its first round.
+    void handOver() {
+        if (isStarted && !isAnnounced && context.expiry().isInUse()) {
+            try {
+                janitor().announce();
+                isAnnounced = true;
+            } catch (StaleAccess | LeaseException | IllegalStateException e) {
+                log("leaves it to other handles to find the entries that expire", e);
+            }
+        }
+    }
+
+    /// A janitor holds the image of a subtable, which an idle handle should not keep.
+    private Janitor janitor() {
+        return new Janitor(context, resizer);
+    }
+
+    private void log(String consequence, RuntimeException cause) {
+        LOG.log(Level.DEBUG, () -> "the janitor of map '" + context.name() + "' " + consequence, cause);
+    }
+}

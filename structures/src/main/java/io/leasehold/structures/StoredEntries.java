@@ -1,0 +1,163 @@
+package io.leasehold.structures;
+
+import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.function.Predicate;
+
+/// The operations behind a map's views, iterators and bulk methods. Thread-safe.
+///
+/// They address an entry by the key bytes that a scan read, and detect concurrent writes by the value bytes that it read.
+final class StoredEntries<K, V> implements Iterable<MapEntry<K, V>> {
+    private final MapContext<K, V> context;
+    private final MapDriver<K, V> driver;
+    private final Codec<V> codec;
+    private final Equality<K> keys;
+    private final Equality<V> values;
+    private final long lifeNanos;
+
+    StoredEntries(MapContext<K, V> context, MapDriver<K, V> driver, long lifeNanos) {
+        this.context = context;
+        this.driver = driver;
+        this.lifeNanos = lifeNanos;
+        codec = context.codecs().values();
+        keys = new Equality<>(context.codecs().keys());
+        values = new Equality<>(codec);
+    }
+
+    Equality<K> keys() {
+        return keys;
+    }
+
+    Equality<V> values() {
+        return values;
+    }
+
+    @Override
+    public Iterator<MapEntry<K, V>> iterator() {
+        return new MapIterator<>(this, new MapScan<>(context));
+    }
+
+    private Change<V> run(String name, Stored<K> key, Change<V> change) {
+        return driver.run(name, key.value(), change.at(key));
+    }
+
+    /// Writes `value` and returns it as it is stored.
+    Stored<V> set(Stored<K> key, V value) {
+        Stored<V> stored = Stored.encode(codec, Objects.requireNonNull(value, "value"));
+        run("setValue", key, Change.set(codec, value, lifeNanos));
+        return stored;
+    }
+
+    boolean delete(Stored<K> key) {
+        return run("delete", key, Change.delete(codec)).hasChanged();
+    }
+
+    boolean contains(Map.Entry<?, ?> entry) {
+        return run("contains", keyOf(entry), Change.contains(codec, valueOf(entry))).wasPresent();
+    }
+
+    boolean remove(Map.Entry<?, ?> entry) {
+        return run("remove", keyOf(entry), Change.remove(codec, valueOf(entry))).hasChanged();
+    }
+
+    /// Returns a test for entries that match any member of `wanted`.
+    Predicate<MapEntry<K, V>> in(Collection<?> wanted) {
+        Map<ByteBuffer, Predicate<MemorySegment>> byKey = new HashMap<>();
+        for (Object member : wanted) {
+            if (member instanceof Map.Entry<?, ?> entry && entry.getValue() != null && keys.encoding(entry.getKey()) != null) {
+                byKey.merge(keyOf(entry).content(), valueOf(entry), Predicate::or);
+            }
+        }
+        return entry -> byKey.getOrDefault(entry.storedKey().content(), _ -> false).test(entry.storedValue().bytes())
+                || wanted.contains(entry);
+    }
+
+    @SuppressWarnings("unchecked")
+    private Stored<K> keyOf(Map.Entry<?, ?> entry) {
+        return entry instanceof MapEntry<?, ?> read && hasSameCodecs(read)
+                ? (Stored<K>) read.storedKey() : Stored.encode(keys.codec(), (K) entry.getKey());
+    }
+
+    private Predicate<MemorySegment> valueOf(Map.Entry<?, ?> entry) {
+        Predicate<MemorySegment> isEqual = values.bytesTo(entry.getValue());
+        return entry instanceof MapEntry<?, ?> read && hasSameCodecs(read)
+                ? bytes -> read.storedValue().hasBytes(bytes) || isEqual.test(bytes) : isEqual;
+    }
+
+    private boolean hasSameCodecs(MapEntry<?, ?> entry) {
+        return entry.source().context.codecs().equals(context.codecs());
+    }
+
+    boolean containsValue(Object value) {
+        Predicate<Stored<V>> isEqual = values.to(value);
+        return any(entry -> isEqual.test(entry.storedValue()));
+    }
+
+    /// Removes one entry whose value matches `value`.
+    boolean removeValue(Object value) {
+        Predicate<Stored<V>> isEqual = values.to(value);
+        return any(entry -> isEqual.test(entry.storedValue()) && removeUnchanged(entry));
+    }
+
+    private boolean any(Predicate<MapEntry<K, V>> test) {
+        for (MapEntry<K, V> entry : this) {
+            if (test.test(entry)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /// Removes the entries that `filter` accepts, except those whose value another writer changed after the scan read it.
+    boolean removeIf(Predicate<? super MapEntry<K, V>> filter) {
+        return removeEach(this, entry -> filter.test(entry) && removeUnchanged(entry));
+    }
+
+    private boolean removeUnchanged(MapEntry<K, V> entry) {
+        return run("remove", entry.storedKey(), Change.remove(codec, entry.storedValue()::hasBytes)).hasChanged();
+    }
+
+    /// Removes the entries whose keys `filter` accepts, whatever their values are by then.
+    boolean removeKeys(Predicate<Stored<K>> filter) {
+        return removeEach(this, entry -> filter.test(entry.storedKey()) && delete(entry.storedKey()));
+    }
+
+    /// Applies `removal` to every candidate, and returns whether it succeeded for any.
+    static <T> boolean removeEach(Iterable<T> candidates, Predicate<? super T> removal) {
+        boolean removed = false;
+        for (T candidate : candidates) {
+            removed |= removal.test(candidate);
+        }
+        return removed;
+    }
+
+    void replaceAll(BiFunction<? super K, ? super V, ? extends V> function) {
+        for (MapEntry<K, V> entry : this) {
+            Stored<K> key = entry.storedKey();
+            Function<V, V> replacement = value -> Objects.requireNonNull(function.apply(key.value(), value), "value");
+            Change<V> change = Change.replace(codec, entry.storedValue()::hasBytes, replacement.apply(entry.getValue()), lifeNanos);
+            if (!run("replaceAll", key, change).hasChanged()) {
+                // Another writer came first. The driver retries from the current value until the timeout.
+                driver.run("replaceAll", key.value(), new Remapping<V>(codec, replacement::apply, null, lifeNanos).at(key));
+            }
+        }
+    }
+
+    void clear() {
+        MapScan<K, V> scan = new MapScan<>(context);
+        MapBatch<K, V> batch = new MapBatch<>(driver, codec, lifeNanos);
+        for (List<MapScan.Found<K, V>> group = scan.next(); !group.isEmpty(); group = scan.next()) {
+            group.forEach(found -> batch.deleteStored(found.key()));
+            batch.execute("clear");
+            batch.clear();
+        }
+    }
+}

@@ -1,0 +1,133 @@
+package io.leasehold.structures;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.leasehold.lease.MemoryNode;
+import io.leasehold.lease.NodeOptions;
+import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.lease.Session;
+import io.leasehold.lease.SessionOptions;
+import io.leasehold.testkit.Await;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/// A handle that never met an entry with a time to live removes those of others, and does little where there are none.
+@Timeout(60)
+final class JanitorScheduleTest {
+    private static final Duration LIFE = Duration.ofMillis(1);
+
+    private final MapWorld world = new MapWorld();
+    private final SimulatedMemory memory = world.client();
+    private final JanitorSchedule schedule = schedule(memory);
+    /// It takes no part in cleaning, and so leaves no due time in the root.
+    private final RemoteHashMap<String, String> writer = world.open();
+
+    @AfterEach
+    void close() {
+        world.close();
+    }
+
+    private static JanitorSchedule schedule(Memory memory) {
+        MapContext<String, String> context = MapContext.open("world", memory, MapWorld.OPTIONS, Codec.UTF_8, Codec.UTF_8);
+        return new JanitorSchedule(context, new Resizer(context));
+    }
+
+    private void tick(int times) {
+        for (int i = 0; i < times; i++) {
+            world.node.schedule.step(TimeUnit.SECONDS.toNanos(1));
+            assertThat(schedule.tick()).isTrue();
+        }
+    }
+
+    private void fillAndIdle(int entries) {
+        for (int i = 0; i < entries; i++) {
+            writer.put("key " + i, "stays");
+        }
+        tick(100);
+    }
+
+    @Test
+    void aMapWithoutExpiryCostsFewReadsAndNoWrites() {
+        fillAndIdle(500);
+        List<String> verbs = new ArrayList<>();
+        memory.hook((_, verb, _) -> verbs.add(verb));
+        tick(1_000);
+        assertThat(verbs).containsOnly("READ").hasSizeLessThan(200);
+    }
+
+    @Test
+    void anUnannouncedInsertionIsFoundAtTheNextCheck() {
+        fillAndIdle(5);
+        writer.put("new", "goes", LIFE);
+        schedule.checkSoon();
+        tick(1);
+        assertThat(writer.size()).isEqualTo(5);
+    }
+
+    @Test
+    void anUnannouncedOverwriteIsFoundInAnySubtable() {
+        fillAndIdle(200);
+        writer.put("key 3", "goes", LIFE);
+        tick(world.subtables().size() * JanitorSchedule.CHECKS_PER_SAMPLE * JanitorSchedule.TICKS_PER_CHECK_MAX);
+        assertThat(writer.size()).isEqualTo(199);
+    }
+
+    @Test
+    void aWriterThatClosesBeforeItsFirstRoundTellsTheOthers() {
+        fillAndIdle(500);
+        MapOptions options = MapWorld.OPTIONS.withJanitorPause(Duration.ofDays(1));
+        try (var leaving = RemoteHashMap.on(world.client(), "world", Codec.UTF_8, Codec.UTF_8, options)) {
+            leaving.put("key 3", "goes", LIFE);
+        }
+        tick(JanitorSchedule.TICKS_PER_CHECK_MAX);
+        assertThat(writer.size()).isEqualTo(499);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"STRUCTURE", "BLOCK"})
+    void anIdleHandleCleansByItself(Protection protection) {
+        MapOptions options = MapWorld.OPTIONS.withProtection(protection);
+        try (MemoryNode node = MemoryNode.start(NodeOptions.ofMemory(64 << 20));
+                Session session = Session.connect(node.address(), SessionOptions.defaults());
+                var _ = RemoteHashMap.open(session, "map", Codec.INT, Codec.INT, options.withJanitorPause(Duration.ofMillis(2)));
+                var map = RemoteHashMap.open(session, "map", Codec.INT, Codec.INT, options)) {
+            for (int i = 0; i < 100; i++) {
+                map.put(i, i, LIFE);
+            }
+            Await.until(Duration.ofSeconds(30), "the idle handle to remove the entries", map::isEmpty);
+        }
+    }
+
+    @Test
+    void theScheduleSurvivesShortOutagesAndEndsAfterALongOne() {
+        Schedule.Hook outage = (_, _, _) -> {
+            throw NodeUnavailableException.of("the link is down", null);
+        };
+        memory.hook(outage);
+        tick(100);
+        memory.hook((_, _, _) -> { });
+        tick(1);
+        memory.hook(outage);
+        tick(100);
+        world.node.schedule.step(TimeUnit.MINUTES.toNanos(1));
+        assertThat(schedule.tick()).isFalse();
+    }
+
+    @Test
+    void theScheduleEndsWithItsSession() {
+        try (MemoryNode node = MemoryNode.start(NodeOptions.ofMemory(64 << 20))) {
+            JanitorSchedule orphan;
+            try (Session session = Session.connect(node.address(), SessionOptions.defaults())) {
+                orphan = schedule(Memory.open(session, "map", MapRoot.bytes(8), Protection.STRUCTURE, LeaseTerms.DEFAULT));
+            }
+            assertThat(orphan.tick()).isFalse();
+        }
+    }
+}
