@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /// A memory node's registration on the board of its cluster, renewed until it is closed.
 ///
 /// While the board cannot be reached the node serves all the same; when it is back, emptied or not, the node is on it again
-/// within a period. Thread-safe.
+/// within a period. If it has a new address, the request in flight has to time out first. Thread-safe.
 public final class Membership implements AutoCloseable {
     /// How often a node gives a sign of life, unless it is told otherwise.
     public static final Duration PERIOD = Duration.ofMillis(500);
@@ -28,6 +28,7 @@ public final class Membership implements AutoCloseable {
     private volatile boolean closed;
     // Of the thread that beats.
     private boolean hasWarned;
+    private boolean isCutOff;
 
     private Membership(Rendezvous board, Registration registration) {
         this.board = board;
@@ -106,8 +107,13 @@ public final class Membership implements AutoCloseable {
             try {
                 warnOfOther();
                 register();
+                isCutOff = false;
             } catch (RendezvousException | IllegalStateException e) {
-                LOG.log(System.Logger.Level.DEBUG, "the board of the cluster cannot be reached; running sessions do not need it", e);
+                // One warning for each outage.
+                LOG.log(isCutOff ? System.Logger.Level.DEBUG : System.Logger.Level.WARNING,
+                        "node {0} cannot renew its registration, so new clients may not find it; it keeps serving and retries: {1}",
+                        registration.number(), e.getMessage());
+                isCutOff = true;
             }
         }
     }

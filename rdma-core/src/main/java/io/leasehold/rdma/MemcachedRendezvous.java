@@ -1,9 +1,11 @@
 package io.leasehold.rdma;
 
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
+import java.net.UnknownHostException;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.Arrays;
@@ -17,15 +19,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.Supplier;
+import java.util.function.Function;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import net.spy.memcached.CASResponse;
 import net.spy.memcached.CASValue;
 import net.spy.memcached.CachedData;
-import net.spy.memcached.ConnectionFactory;
-import net.spy.memcached.ConnectionFactoryBuilder;
-import net.spy.memcached.FailureMode;
 import net.spy.memcached.MemcachedClient;
 import net.spy.memcached.transcoders.Transcoder;
 import org.jspecify.annotations.Nullable;
@@ -34,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Values are refreshed by a thread of this object; barriers are a [BarrierRecord] under one key, replaced by
 /// compare-and-swap. Each request to the server is bounded by the timeout given at [#connect], even where a caller waits
-/// longer; a server that comes back within that time is found again.
+/// longer; a server that comes back within that time is found again. [MemcachedLink] follows one that changes its address.
 final class MemcachedRendezvous implements Rendezvous {
     /// How long the called parties of a barrier have to confirm before those that have not are dropped: longer than a pause of
     /// a JVM.
@@ -56,7 +55,7 @@ final class MemcachedRendezvous implements Rendezvous {
     private final MemcachedKeys keys;
     private final Duration timeout;
     private final Duration lapse;
-    private final MemcachedClient client;
+    private final MemcachedLink link;
 
     /// Guards `published`, and is held during the requests that must not overtake one another.
     private final ReentrantLock publishing = new ReentrantLock();
@@ -65,12 +64,12 @@ final class MemcachedRendezvous implements Rendezvous {
     private volatile boolean closed;
 
     private MemcachedRendezvous(MemcachedConf conf, MemcachedKeys keys, Duration timeout, Duration lapse,
-            MemcachedClient client) {
+            MemcachedLink link) {
         this.conf = conf;
         this.keys = keys;
         this.timeout = timeout;
         this.lapse = lapse;
-        this.client = client;
+        this.link = link;
         refresher = Thread.ofPlatform().daemon().name("leasehold-rendezvous-refresh").unstarted(this::refreshUntilClosed);
     }
 
@@ -78,12 +77,17 @@ final class MemcachedRendezvous implements Rendezvous {
     ///
     /// @param lapse how long a value outlives its publisher, in whole seconds; it is refreshed three times as often
     static MemcachedRendezvous connect(MemcachedConf conf, String clusterId, Duration timeout, Duration lapse) {
+        return connect(conf, clusterId, timeout, lapse, InetAddress::getAllByName);
+    }
+
+    static MemcachedRendezvous connect(MemcachedConf conf, String clusterId, Duration timeout, Duration lapse,
+            MemcachedLink.Resolver resolver) {
         Deadline deadline = Deadline.after(timeout);
-        InetSocketAddress address = reach(conf, deadline);
+        InetSocketAddress address = reach(conf, resolver, deadline);
         MemcachedRendezvous rendezvous;
         try {
             rendezvous = new MemcachedRendezvous(conf, new MemcachedKeys(clusterId), timeout, lapse,
-                    new MemcachedClient(connectionFactory(timeout), List.of(address)));
+                    new MemcachedLink(conf, address.getAddress(), timeout, resolver));
         } catch (IOException e) {
             throw failure(conf, "connect", deadline, "the client could not start", e);
         }
@@ -91,23 +95,22 @@ final class MemcachedRendezvous implements Rendezvous {
             // Anything can accept a connection; only a memcached answers this.
             rendezvous.lookup("probe", "connect", deadline);
         } catch (RendezvousException e) {
-            rendezvous.client.shutdown();
+            rendezvous.link.close();
             throw e;
         }
         return rendezvous;
     }
 
     /// Resolves and connects once, without spymemcached, which would try for ever and say nothing.
-    private static InetSocketAddress reach(MemcachedConf conf, Deadline deadline) {
+    private static InetSocketAddress reach(MemcachedConf conf, MemcachedLink.Resolver resolver, Deadline deadline) {
         CompletableFuture<InetSocketAddress> reached = new CompletableFuture<>();
         Thread.ofPlatform().daemon().name("leasehold-rendezvous-connect").start(() -> {
             try (Socket socket = new Socket()) {
-                InetSocketAddress address = new InetSocketAddress(conf.host(), conf.port());
-                if (address.isUnresolved()) {
-                    throw new IOException("there is no host of that name");
-                }
+                InetSocketAddress address = new InetSocketAddress(resolver.resolve(conf.host())[0], conf.port());
                 socket.connect(address, Math.clamp(TimeUnit.NANOSECONDS.toMillis(deadline.remainingNanos()), 1, 1 << 30));
                 reached.complete(address);
+            } catch (UnknownHostException e) {
+                reached.completeExceptionally(new IOException("there is no host of that name", e));
             } catch (IOException | RuntimeException e) {
                 reached.completeExceptionally(e);
             }
@@ -124,18 +127,6 @@ final class MemcachedRendezvous implements Rendezvous {
             Thread.currentThread().interrupt();
             throw failure(conf, "connect", deadline, "the thread was interrupted", e);
         }
-    }
-
-    private static ConnectionFactory connectionFactory(Duration timeout) {
-        long timeoutMillis = Math.max(1, timeout.toMillis());
-        return new ConnectionFactoryBuilder()
-                .setDaemon(true)
-                // Requests wait for a server that may come back; how long is ours to say.
-                .setFailureMode(FailureMode.Retry)
-                .setMaxReconnectDelay(1)
-                .setOpTimeout(timeoutMillis)
-                .setOpQueueMaxBlockTime(timeoutMillis)
-                .build();
     }
 
     private static Logger quietLogger() {
@@ -163,7 +154,7 @@ final class MemcachedRendezvous implements Rendezvous {
             if (refresher.getState() == Thread.State.NEW) {
                 refresher.start();
             }
-            store(() -> client.set(key, (int) lapse.toSeconds(), copy, Bytes.INSTANCE), phase, deadline);
+            store(client -> client.set(key, (int) lapse.toSeconds(), copy, Bytes.INSTANCE), phase, deadline);
         });
     }
 
@@ -173,7 +164,7 @@ final class MemcachedRendezvous implements Rendezvous {
         String phase = "withdraw " + name;
         whilePublishing(phase, deadline, () -> {
             published.remove(name);
-            answer(() -> client.delete(keys.key("value", name)), phase, deadline);
+            answer(client -> client.delete(keys.key("value", name)), phase, deadline);
         });
     }
 
@@ -183,7 +174,7 @@ final class MemcachedRendezvous implements Rendezvous {
     }
 
     private byte @Nullable [] lookup(String name, String phase, Deadline deadline) {
-        return answer(() -> client.asyncGet(keys.key("value", name), Bytes.INSTANCE), phase, deadline);
+        return answer(client -> client.asyncGet(keys.key("value", name), Bytes.INSTANCE), phase, deadline);
     }
 
     @Override
@@ -245,7 +236,7 @@ final class MemcachedRendezvous implements Rendezvous {
         /// Joins, confirms, or drops those that stay silent, as far as there is reason to.
         Look look() {
             Deadline answer = deadline.endingAfter(timeout);
-            CASValue<byte[]> found = answer(() -> client.asyncGets(key, Bytes.INSTANCE), phase, answer);
+            CASValue<byte[]> found = answer(client -> client.asyncGets(key, Bytes.INSTANCE), phase, answer);
             BarrierRecord before = record(found);
             if (before.hasReleased(id)) {
                 return Look.RELEASED;
@@ -268,7 +259,7 @@ final class MemcachedRendezvous implements Rendezvous {
         void leave() {
             Deadline grace = deadline.endingAfter(timeout);
             while (true) {
-                CASValue<byte[]> found = answer(() -> client.asyncGets(key, Bytes.INSTANCE), phase, grace);
+                CASValue<byte[]> found = answer(client -> client.asyncGets(key, Bytes.INSTANCE), phase, grace);
                 BarrierRecord before = record(found);
                 if (before.hasReleased(id)) {
                     return;
@@ -285,6 +276,10 @@ final class MemcachedRendezvous implements Rendezvous {
             if (found == null) {
                 return BarrierRecord.EMPTY;
             }
+            // Memcached counts versions from 1, and reports 0 only if it keeps none.
+            if (found.getCas() == 0) {
+                throw failure(conf, phase, deadline, "CAS is disabled there, and barriers need it; start memcached without -C", null);
+            }
             try {
                 return BarrierRecord.decode(found.getValue());
             } catch (IllegalArgumentException e) {
@@ -296,9 +291,9 @@ final class MemcachedRendezvous implements Rendezvous {
         private boolean replace(@Nullable CASValue<byte[]> found, BarrierRecord after, Deadline answer) {
             int seconds = (int) BARRIER_KEPT.toSeconds();
             if (found == null) {
-                return Boolean.TRUE.equals(answer(() -> client.add(key, seconds, after.encode(), Bytes.INSTANCE), phase, answer));
+                return Boolean.TRUE.equals(answer(client -> client.add(key, seconds, after.encode(), Bytes.INSTANCE), phase, answer));
             }
-            return answer(() -> client.asyncCAS(key, found.getCas(), seconds, after.encode(), Bytes.INSTANCE), phase,
+            return answer(client -> client.asyncCAS(key, found.getCas(), seconds, after.encode(), Bytes.INSTANCE), phase,
                     answer) == CASResponse.OK;
         }
     }
@@ -330,9 +325,9 @@ final class MemcachedRendezvous implements Rendezvous {
         String phase = "refresh " + name;
         byte[] there = lookup(name, phase, deadline);
         if (there == null) {
-            answer(() -> client.add(key, (int) life.toSeconds(), mine, Bytes.INSTANCE), phase, deadline);
+            answer(client -> client.add(key, (int) life.toSeconds(), mine, Bytes.INSTANCE), phase, deadline);
         } else if (Arrays.equals(mine, there)) {
-            answer(() -> client.touch(key, (int) life.toSeconds()), phase, deadline);
+            answer(client -> client.touch(key, (int) life.toSeconds()), phase, deadline);
         } else {
             published.remove(name);
         }
@@ -354,7 +349,7 @@ final class MemcachedRendezvous implements Rendezvous {
         }
     }
 
-    private void store(Supplier<? extends Future<Boolean>> request, String phase, Deadline deadline) {
+    private void store(Function<MemcachedClient, ? extends Future<Boolean>> request, String phase, Deadline deadline) {
         if (!Boolean.TRUE.equals(answer(request, phase, deadline))) {
             throw failure(conf, phase, deadline,
                     "it refused to store the value; is its memory (-m) or item size (-I) too small?", null);
@@ -363,19 +358,21 @@ final class MemcachedRendezvous implements Rendezvous {
 
     /// Posts a request and waits for the answer. A request that a lost connection took with it is posted again, so it may be
     /// carried out twice.
-    private <T> @Nullable T answer(Supplier<? extends Future<T>> request, String phase, Deadline deadline) {
+    private <T> @Nullable T answer(Function<MemcachedClient, ? extends Future<T>> request, String phase, Deadline deadline) {
         while (!closed) {
             Future<T> future = null;
             try {
-                future = request.get();
+                future = request.apply(link.client(deadline));
                 return future.get(deadline.remainingNanos(), TimeUnit.NANOSECONDS);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
                 throw failure(conf, phase, deadline, "the thread was interrupted", e);
             } catch (TimeoutException e) {
+                link.markSuspect();
                 throw failure(conf, phase, deadline, "no answer; is a memcached running there, and reachable?", e);
             } catch (ExecutionException | IllegalStateException e) {
                 // IllegalStateException: spymemcached cancelled the request or could not queue it.
+                link.markSuspect();
                 if (Thread.currentThread().isInterrupted()) {
                     throw failure(conf, phase, deadline, "the thread was interrupted", e);
                 }
@@ -414,7 +411,7 @@ final class MemcachedRendezvous implements Rendezvous {
         }
         closed = true;
         LockSupport.unpark(refresher);
-        client.shutdown();
+        link.close();
     }
 
     /// Bytes as they are.

@@ -16,24 +16,31 @@ import java.util.stream.Stream;
 final class MemcachedProcess implements AutoCloseable {
     private static final Duration START_MAX = Duration.ofSeconds(10);
 
-    private final int port;
+    private final MemcachedConf conf;
+    private final List<String> options;
     private Process process;
 
-    private MemcachedProcess(int port) throws IOException {
-        this.port = port;
-        process = launch(port);
+    private MemcachedProcess(MemcachedConf conf, String... options) throws IOException {
+        this.conf = conf;
+        this.options = List.of(options);
+        process = launch();
     }
 
-    static MemcachedProcess start() throws IOException {
+    static MemcachedProcess start(String... options) throws IOException {
         int port;
         try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             port = free.getLocalPort();
         }
-        return new MemcachedProcess(port);
+        return new MemcachedProcess(new MemcachedConf("127.0.0.1", port), options);
+    }
+
+    /// Starts a second server at the same port of another loopback address.
+    MemcachedProcess startTwinAt(String host) throws IOException {
+        return new MemcachedProcess(new MemcachedConf(host, conf.port()));
     }
 
     MemcachedConf conf() {
-        return new MemcachedConf("127.0.0.1", port);
+        return conf;
     }
 
     /// As `kill -9` does.
@@ -50,14 +57,15 @@ final class MemcachedProcess implements AutoCloseable {
     }
 
     /// Starts it again, empty, at the same port.
-    void restart() throws IOException {
+    void restart(String... options) throws IOException {
         kill();
-        process = launch(port);
+        process = launch();
     }
 
-    private static Process launch(int port) throws IOException {
+    private Process launch() throws IOException {
         List<String> command = new ArrayList<>(
-                List.of(binary().toString(), "-l", "127.0.0.1", "-p", Integer.toString(port), "-U", "0", "-m", "16"));
+                List.of(binary().toString(), "-l", conf.host(), "-p", Integer.toString(conf.port()), "-U", "0", "-m", "16"));
+        command.addAll(options);
         if ("root".equals(System.getProperty("user.name"))) {
             command.addAll(List.of("-u", "root"));
         }
@@ -66,7 +74,7 @@ final class MemcachedProcess implements AutoCloseable {
         Deadline deadline = Deadline.after(START_MAX);
         while (true) {
             try {
-                Rendezvous.memcached(new MemcachedConf("127.0.0.1", port), "is it up", Duration.ofSeconds(1)).close();
+                Rendezvous.memcached(conf, "is it up", Duration.ofSeconds(1)).close();
                 return process;
             } catch (RendezvousException e) {
                 if (deadline.passed() || !process.isAlive()) {

@@ -9,6 +9,7 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.UUID;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
@@ -111,6 +112,28 @@ class MemcachedRendezvousTest implements RendezvousContract {
             long start = System.nanoTime();
             one.close();
             assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(TIMEOUT.plus(SLACK));
+        }
+    }
+
+    @Test
+    void aBarrierNamesTheCause_serverWithoutCas() throws IOException {
+        try (MemcachedProcess withoutCas = MemcachedProcess.start("-C");
+                Rendezvous one = Rendezvous.memcached(withoutCas.conf(), "c", Duration.ofSeconds(10))) {
+            assertThatThrownBy(() -> one.barrier("start", 2, TIMEOUT)).isInstanceOf(RendezvousException.class)
+                    .hasMessageContainingAll("CAS is disabled", "-C");
+            one.publish("v", new byte[] {1});
+            assertThat(one.lookup("v")).containsExactly(1);
+        }
+    }
+
+    @Test
+    void extremeTimeoutsSaturate() {
+        Duration forever = ChronoUnit.FOREVER.getDuration();
+        try (Rendezvous one = Rendezvous.memcached(server.conf(), test, forever)) {
+            one.publish("v", new byte[] {1});
+            assertThat(one.await("v", forever)).containsExactly(1);
+            one.barrier("start", 1, forever);
+            assertThatThrownBy(() -> one.await("absent", forever.negated())).isInstanceOf(RendezvousException.class);
         }
     }
 
