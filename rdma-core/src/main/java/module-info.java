@@ -11,6 +11,7 @@ module io.leasehold.rdma {
 
     exports io.leasehold.rdma;
     exports io.leasehold.rdma.disni;
+    exports io.leasehold.rdma.text;
 
     uses io.leasehold.rdma.RdmaProvider;
 
