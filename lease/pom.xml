@@ -46,6 +46,13 @@
       <artifactId>leasehold-testkit</artifactId>
       <scope>test</scope>
     </dependency>
+    <!-- Tests read the meters as Prometheus scrapes them: its registry has naming and failure rules of its own. -->
+    <dependency>
+      <groupId>io.micrometer</groupId>
+      <artifactId>micrometer-registry-prometheus</artifactId>
+      <version>${micrometer.version}</version>
+      <scope>test</scope>
+    </dependency>
     <!-- Unit tests. -->
     <dependency>
       <groupId>org.junit.jupiter</groupId>

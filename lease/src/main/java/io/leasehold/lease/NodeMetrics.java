@@ -1,7 +1,5 @@
 package io.leasehold.lease;
 
-import io.micrometer.core.instrument.FunctionCounter;
-import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.binder.MeterBinder;
@@ -12,21 +10,27 @@ import org.jspecify.annotations.Nullable;
 /// The numbers of a [NodeReport] as meters of Micrometer, which has to be on the path of whoever uses this class.
 ///
 /// Meters are named `leasehold.node.*` and have the tag `node`, the node's number. Reading any number of them within 100 ms costs
-/// the node one report; when it is closed they are not a number, and counters stay. Thread-safe.
+/// the node one report; when it is closed, gauges are NaN and counters keep the values last read. Binding replaces the meters of
+/// an earlier node with the same number. Thread-safe.
 @SuppressWarnings("exports") // Optional: who does not use this class need not have it.
-public final class NodeMetrics implements MeterBinder {
+public final class NodeMetrics implements MeterBinder, AutoCloseable {
     private static final String PREFIX = "leasehold.node.";
     private static final long FRESH_NANOS = 100_000_000;
 
     private final MemoryNode node;
     private final int number;
-    private @Nullable NodeReport last;
+    private final BoundMeters meters = new BoundMeters();
+    private NodeReport last;
+    private boolean responds;
     private long lastNanos;
 
     /// The numbers of `node`.
     public NodeMetrics(MemoryNode node) {
         this.node = node;
-        number = node.report().node();
+        last = node.report();
+        number = last.node();
+        // The first read asks the node again.
+        lastNanos = SystemClock.NANOS.getAsLong() - FRESH_NANOS;
     }
 
     @Override
@@ -39,9 +43,9 @@ public final class NodeMetrics implements MeterBinder {
         gauge(registry, "memory.quarantined", "bytes", "freed within heaps, and not to be used again yet",
                 report -> report.memory().quarantinedBytes());
         gauge(registry, "sessions", "sessions", "sessions that live", report -> report.inUse().sessions());
-        gauge(registry, "sessions.max", "sessions", "most sessions at once", report -> report.inUse().sessionsMax());
+        gauge(registry, "sessions.max", null, "most sessions at once", report -> report.inUse().sessionsMax());
         gauge(registry, "leases", "leases", "leases that live", report -> report.inUse().leases());
-        gauge(registry, "leases.max", "leases", "most leases at once", report -> report.inUse().leasesMax());
+        gauge(registry, "leases.max", null, "most leases at once", report -> report.inUse().leasesMax());
         gauge(registry, "keys", "keys", "memory windows or regions in use", report -> report.inUse().keys());
         counter(registry, "sessions.begun", "sessions that were made", activity -> activity.sessionsBegun());
         counter(registry, "sessions.silent", "sessions that ended without a sign of life", activity -> activity.sessionsSilent());
@@ -54,39 +58,44 @@ public final class NodeMetrics implements MeterBinder {
         counter(registry, "recoveries", "queue pairs of sessions that were replaced", activity -> activity.recoveries());
     }
 
-    private void memory(MeterRegistry registry, String area, ToDoubleFunction<NodeReport> number) {
-        Gauge.builder(PREFIX + "memory", node, _ -> value(number)).tags(tags().and("area", area)).baseUnit("bytes")
-                .description("memory by what it is used for").register(registry);
+    /// Removes the meters from every registry, which holds the node until then. Closing twice is harmless.
+    @Override
+    public void close() {
+        meters.removeAll();
     }
 
-    private void gauge(MeterRegistry registry, String name, String unit, String description, ToDoubleFunction<NodeReport> number) {
-        Gauge.builder(PREFIX + name, node, _ -> value(number)).tags(tags()).baseUnit(unit).description(description)
-                .register(registry);
+    private void memory(MeterRegistry registry, String area, ToDoubleFunction<NodeReport> number) {
+        meters.gauge(registry, PREFIX + "memory", tags().and("area", area), "bytes", "memory by what it is used for", () -> value(number));
+    }
+
+    private void gauge(MeterRegistry registry, String name, @Nullable String unit, String description,
+            ToDoubleFunction<NodeReport> number) {
+        meters.gauge(registry, PREFIX + name, tags(), unit, description, () -> value(number));
     }
 
     private void counter(MeterRegistry registry, String name, String description, ToLongFunction<NodeReport.Activity> number) {
-        FunctionCounter.builder(PREFIX + name, node, _ -> value(report -> number.applyAsLong(report.activity()))).tags(tags())
-                .description(description).register(registry);
+        meters.counter(registry, PREFIX + name, tags(), description, () -> number.applyAsLong(latest().activity()));
     }
 
     private Tags tags() {
         return Tags.of("node", String.valueOf(number));
     }
 
-    private double value(ToDoubleFunction<NodeReport> number) {
-        NodeReport report = fresh();
-        return report == null ? Double.NaN : number.applyAsDouble(report);
+    private synchronized double value(ToDoubleFunction<NodeReport> number) {
+        NodeReport report = latest();
+        return responds ? number.applyAsDouble(report) : Double.NaN;
     }
 
-    private synchronized @Nullable NodeReport fresh() {
-        long now = SystemClock.NANOS.getAsLong();
-        if (last == null || now - lastNanos > FRESH_NANOS) {
+    private synchronized NodeReport latest() {
+        if (SystemClock.NANOS.getAsLong() - lastNanos >= FRESH_NANOS) {
             try {
                 last = node.report();
-                lastNanos = now;
+                responds = true;
             } catch (IllegalStateException e) {
-                return null;
+                responds = false;
             }
+            // A failure is cached too, or a scrape would wait for one timeout per meter.
+            lastNanos = SystemClock.NANOS.getAsLong();
         }
         return last;
     }

@@ -1,7 +1,5 @@
 package io.leasehold.lease;
 
-import io.micrometer.core.instrument.FunctionCounter;
-import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.binder.MeterBinder;
@@ -10,29 +8,34 @@ import java.util.function.ToLongFunction;
 /// The numbers of [SessionCounts] as meters of Micrometer, which has to be on the path of whoever uses this class.
 ///
 /// Meters are named `leasehold.session.*` and have the tag `session`, a name that the caller chooses, since a program may have
-/// several. Reading them asks no node. Thread-safe.
+/// several, and the tag `node`, the node's number. Binding replaces the meters of an earlier session with the same tags.
+/// Reading them asks no node. Thread-safe.
 @SuppressWarnings("exports") // Optional: who does not use this class need not have it.
-public final class SessionMetrics implements MeterBinder {
+public final class SessionMetrics implements MeterBinder, AutoCloseable {
     private static final String PREFIX = "leasehold.session.";
 
     private final Session session;
     private final Tags tags;
+    private final BoundMeters meters = new BoundMeters();
 
     /// The numbers of `session`, which is of one node: [Session#on] gives those of a cluster.
     ///
     /// @param name tells the session from others of the program
+    /// @throws IllegalArgumentException if the session is connected to a cluster
     public SessionMetrics(Session session, String name) {
+        if (session.isOfCluster()) {
+            throw new IllegalArgumentException("the session '" + name + "' is connected to a cluster; bind "
+                    + "new SessionMetrics(session.on(node), name) for each of session.nodes()");
+        }
         this.session = session;
-        tags = Tags.of("session", name);
+        tags = Tags.of("session", name, "node", String.valueOf(session.nodes().getFirst()));
     }
 
     @Override
     public void bindTo(MeterRegistry registry) {
-        Gauge.builder(PREFIX + "leases", session, held -> held.counts().leases()).tags(tags).baseUnit("leases")
-                .description("leases that the session holds").register(registry);
-        Gauge.builder(PREFIX + "clock.uncertainty", session, held -> held.clockUncertainty().toNanos() / 1e9).tags(tags)
-                .baseUnit("seconds").description("how far the node's clock may be from what the session takes it for")
-                .register(registry);
+        meters.gauge(registry, PREFIX + "leases", tags, "leases", "leases that the session holds", () -> session.counts().leases());
+        meters.gauge(registry, PREFIX + "clock.uncertainty", tags, "seconds",
+                "how far the node's clock may be from what the session takes it for", () -> session.clockUncertainty().toNanos() / 1e9);
         counter(registry, "grants", "leases granted", counts -> counts.grants());
         counter(registry, "refusals", "requests for leases that failed", counts -> counts.refusals());
         counter(registry, "extensions", "deadlines moved", counts -> counts.extensions());
@@ -41,8 +44,13 @@ public final class SessionMetrics implements MeterBinder {
         counter(registry, "reconnections", "control connections made anew", counts -> counts.reconnections());
     }
 
+    /// Removes the meters from every registry, which holds the session until then. Closing twice is harmless.
+    @Override
+    public void close() {
+        meters.removeAll();
+    }
+
     private void counter(MeterRegistry registry, String name, String description, ToLongFunction<SessionCounts> number) {
-        FunctionCounter.builder(PREFIX + name, session, counted -> number.applyAsLong(counted.counts())).tags(tags)
-                .description(description).register(registry);
+        meters.counter(registry, PREFIX + name, tags, description, () -> number.applyAsLong(session.counts()));
     }
 }
