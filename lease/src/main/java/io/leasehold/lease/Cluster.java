@@ -9,12 +9,14 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The memory nodes of a cluster, as one client knows them: those it was told, or those that register on a board, which it goes
@@ -50,6 +52,18 @@ public final class Cluster implements AutoCloseable {
         List<ClusterMember> members = new ArrayList<>();
         nodes.forEach(node -> members.add(new ClusterMember(members.size(), node, 0, 0, false)));
         return new Cluster(List.copyOf(members), null, false, SystemClock.NANOS);
+    }
+
+    /// The same for a list such as `db1:7471,db2:7471`, separated by commas, semicolons or blanks; see [EndpointAddress#parse(String)].
+    ///
+    /// @throws IllegalArgumentException if the list is empty, or an address is malformed or repeated
+    public static Cluster parse(String nodes) {
+        List<EndpointAddress> addresses = Stream.of(nodes.split("[,;\\s]+")).filter(node -> !node.isEmpty())
+                .map(EndpointAddress::parse).toList();
+        if (addresses.isEmpty() || Set.copyOf(addresses).size() < addresses.size()) {
+            throw new IllegalArgumentException("'" + nodes + "' must list each node once, as db1:7471,db2:7471");
+        }
+        return of(addresses);
     }
 
     /// The cluster whose nodes register on `board`, which the caller closes after the cluster.
@@ -143,11 +157,12 @@ public final class Cluster implements AutoCloseable {
     ///
     /// @throws NodeUnavailableException if there are fewer after `timeout`
     public List<ClusterMember> await(int count, Duration timeout) {
-        long deadline = clock.getAsLong() + timeout.toNanos();
+        long start = clock.getAsLong();
+        long timeoutNanos = Math.max(0, TimeUnit.NANOSECONDS.convert(timeout));
         lock.lock();
         try {
             while (members.stream().filter(member -> !member.isSuspect()).count() < count) {
-                long left = deadline - clock.getAsLong();
+                long left = timeoutNanos - (clock.getAsLong() - start);
                 if (left <= 0 || board == null || closed) {
                     throw new NodeUnavailableException("the cluster has " + members + " after " + timeout + ", fewer than " + count
                             + " nodes that are well; start more, or correct the cluster's id");
@@ -172,6 +187,12 @@ public final class Cluster implements AutoCloseable {
     @Override
     public void close() {
         closed = true;
+        lock.lock();
+        try {
+            changed.signalAll();
+        } finally {
+            lock.unlock();
+        }
         Thread thread = watching;
         if (thread != null) {
             LockSupport.unpark(thread);

@@ -1,12 +1,15 @@
 package io.leasehold.lease;
 
 import io.leasehold.rdma.EndpointAddress;
-import java.io.IOException;
+import io.leasehold.rdma.text.ConfigFile;
+import io.leasehold.rdma.text.HostPort;
 import java.io.UncheckedIOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
+import java.util.Map;
 
 /// The hosts of a cluster, as a `cluster.conf` names them: a line for each, with host, port and role.
 ///
@@ -16,8 +19,8 @@ import java.util.List;
 /// 10.0.0.2    7471  memory   verbs
 /// 10.0.0.9    0     client
 /// ```
-/// Memory nodes are numbered from 0 on, in the order of their lines. The provider is `soft` if none is named. Blank lines, and
-/// lines that begin with `#`, are for people.
+/// Memory nodes are numbered from 0 on, in the order of their lines. The provider is `soft` if none is named.
+/// [ConfigFile] describes separators, comments and the header row.
 ///
 /// @param hosts in the order of the lines
 public record ClusterConf(List<Host> hosts) {
@@ -56,44 +59,53 @@ public record ClusterConf(List<Host> hosts) {
     /// @throws IllegalArgumentException if the file is malformed; the message names the file, the line and the remedy
     /// @throws UncheckedIOException if the file cannot be read
     public static ClusterConf read(Path file) {
-        List<String> lines;
-        try {
-            lines = Files.readAllLines(file);
-        } catch (IOException e) {
-            throw new UncheckedIOException(file + " cannot be read; it should have a line with host, port and role for each host", e);
-        }
+        return of(ConfigFile.read(file, "a line with host, port and role for each host"));
+    }
+
+    static ClusterConf of(ConfigFile file) {
         List<Host> hosts = new ArrayList<>();
-        for (int i = 0; i < lines.size(); i++) {
-            String line = lines.get(i).strip();
-            if (!line.isEmpty() && !line.startsWith("#")) {
-                hosts.add(host(file + ", line " + (i + 1) + ": ", line.split("\\s+")));
+        Map<String, Integer> linesOfNodes = new HashMap<>();
+        for (ConfigFile.Row row : file.rows()) {
+            Host host = file.parse(row, ClusterConf::host);
+            if (host.role == Role.MEMORY) {
+                String address = host.host.toLowerCase(Locale.ROOT) + ":" + host.port;
+                Integer earlier = linesOfNodes.putIfAbsent(address, row.line());
+                if (earlier != null) {
+                    throw file.malformed(row.line(), "the memory node " + address + " is on line " + earlier + " too; remove one of them");
+                }
             }
+            hosts.add(host);
         }
-        if (hosts.stream().noneMatch(host -> host.role == Role.MEMORY)) {
-            throw new IllegalArgumentException(file + ": no host has the role memory; add a line as 10.0.0.1 7471 memory");
+        if (linesOfNodes.isEmpty()) {
+            throw file.incomplete("no host has the role memory; add a line as 10.0.0.1 7471 memory");
         }
         return new ClusterConf(hosts);
     }
 
-    private static Host host(String where, String[] fields) {
-        if (fields.length < 3 || fields.length > 4) {
-            throw new IllegalArgumentException(where + fields.length + " fields; write host, port and role, as 10.0.0.1 7471 memory");
+    private static Host host(List<String> fields) {
+        if (fields.size() < 3 || fields.size() > 4 || fields.getFirst().isEmpty()) {
+            throw new IllegalArgumentException((fields.getFirst().isEmpty() ? "there is no host" : fields.size() + " fields")
+                    + "; write host, port and role, as 10.0.0.1 7471 memory, and begin a comment with #");
         }
-        Role role = switch (fields[2]) {
+        Role role = switch (fields.get(2).toLowerCase(Locale.ROOT)) {
             case "memory" -> Role.MEMORY;
             case "client" -> Role.CLIENT;
-            default -> throw new IllegalArgumentException(where + "'" + fields[2] + "' is no role; write memory or client");
+            default -> throw new IllegalArgumentException("'" + fields.get(2) + "' is no role; write memory or client");
         };
-        int least = role == Role.MEMORY ? 1 : 0;
-        if (!fields[1].matches("\\d{1,5}") || Integer.parseInt(fields[1]) < least || Integer.parseInt(fields[1]) > 65_535) {
-            throw new IllegalArgumentException(where + "'" + fields[1] + "' is no port; write a number from " + least + " to 65535");
-        }
-        Host host = new Host(fields[0], Integer.parseInt(fields[1]), role, fields.length == 4 ? fields[3] : "soft");
-        try {
-            host.address();
-        } catch (IllegalArgumentException e) {
-            throw new IllegalArgumentException(where + e.getMessage(), e);
+        Host host = new Host(fields.getFirst(), HostPort.parsePort(fields.get(1), role == Role.MEMORY ? 1 : 0), role,
+                fields.size() == 4 ? provider(fields.get(3)) : "soft");
+        // Nothing connects to a client, so its host and provider are only labels.
+        if (role == Role.MEMORY) {
+            HostPort.requireHost(host.host);
+            if (!host.provider.matches("\\p{L}[^:/]*")) {
+                throw new IllegalArgumentException("'" + host.provider + "' is no provider; write soft or verbs");
+            }
         }
         return host;
+    }
+
+    /// The names of third-party providers are case-sensitive.
+    private static String provider(String name) {
+        return name.matches("(?i)soft|verbs") ? name.toLowerCase(Locale.ROOT) : name;
     }
 }

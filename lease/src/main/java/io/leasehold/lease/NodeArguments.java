@@ -1,39 +1,44 @@
 package io.leasehold.lease;
 
 import io.leasehold.rdma.DeviceOptions;
+import io.leasehold.rdma.EndpointAddress;
+import io.leasehold.rdma.text.ByteSize;
+import io.leasehold.rdma.text.HostPort;
 import java.nio.file.Path;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Locale;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
+import java.util.Set;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /// The command line of [NodeMain].
 ///
-/// @param conf the file that says where the cluster's memcached is, or `null` for a node that is found by its address only
+/// @param conf a `memcached.conf` or a `cluster.conf`, or `null` for a node that is found by its address only
 /// @param memoryBytes memory to own
 /// @param device the device to serve the memory by, and where it listens
 /// @param cluster the cluster's id
 /// @param node the node's number
 /// @param untilStdinCloses whether the node ends with its standard input
+/// @param given the options that the command line sets
 record NodeArguments(@Nullable Path conf, long memoryBytes, DeviceOptions device, String cluster, int node,
-        boolean untilStdinCloses) {
+        boolean untilStdinCloses, Set<String> given) {
     static final String USAGE = """
             Usage: node --memory SIZE [OPTION...]
 
-              --memory SIZE          memory to own, a multiple of 1 MiB: 512m, 2g
+              --memory SIZE          memory to own, a multiple of 1 MiB: 512m, 2GiB, 1.5g
               --device DEVICE        what serves the memory: soft, the software fabric; verbs, the first RDMA device; or
                                      verbs:NAME, as ibv_devices names it (soft)
-              --host HOST            address to listen at, and to be reached at (127.0.0.1)
+              --host HOST[:PORT]     address to listen at, and to be reached at (127.0.0.1)
               --port PORT            port to listen at, 0 for any free one (0)
-              --conf FILE            publish the address in the memcached that FILE names: host, then port
+              --conf FILE            a memcached.conf: publish the address in that memcached; or a cluster.conf: listen at
+                                     the address of the line that --node, --host or --port selects
               --cluster ID           name of the cluster there (leasehold)
               --node N               number of this node in the cluster, 0 to 1023 (0)
               --until-stdin-closes   end when the standard input does
             """;
 
-    private static final Pattern SIZE = Pattern.compile("(\\d{1,12})([kmg]?)");
+    private static final int MEBIBYTES_MAX = 1 << 18;
 
     /// Reads a command line.
     ///
@@ -42,19 +47,21 @@ record NodeArguments(@Nullable Path conf, long memoryBytes, DeviceOptions device
         Path conf = null;
         long memoryBytes = 0;
         DeviceOptions device = DeviceOptions.soft();
-        String host = device.host();
+        HostPort address = HostPort.parse(device.host());
         int port = 0;
         String cluster = "leasehold";
         int node = 0;
         boolean untilStdinCloses = false;
+        Set<String> given = new HashSet<>();
         Iterator<String> rest = arguments.iterator();
         while (rest.hasNext()) {
             String option = rest.next();
+            given.add(option);
             switch (option) {
                 case "--conf" -> conf = Path.of(value(option, rest));
-                case "--memory" -> memoryBytes = size(option, value(option, rest));
+                case "--memory" -> memoryBytes = (long) ByteSize.parseMebibytes(option, value(option, rest), 1, 1, MEBIBYTES_MAX) << 20;
                 case "--device" -> device = device(option, value(option, rest));
-                case "--host" -> host = value(option, rest);
+                case "--host" -> address = HostPort.parse(value(option, rest));
                 case "--port" -> port = number(option, value(option, rest), 65_535);
                 case "--cluster" -> cluster = value(option, rest);
                 case "--node" -> node = number(option, value(option, rest), 1023);
@@ -65,7 +72,38 @@ record NodeArguments(@Nullable Path conf, long memoryBytes, DeviceOptions device
         if (memoryBytes == 0) {
             throw new IllegalArgumentException("--memory is missing; say how much memory the node owns, as --memory 2g");
         }
-        return new NodeArguments(conf, memoryBytes, device.withAddress(host, port), cluster, node, untilStdinCloses);
+        if (given.contains("--port")) {
+            address = address.withPort(port);
+        }
+        return new NodeArguments(conf, memoryBytes, device.withAddress(address.host(), address.port().orElse(0)), cluster, node,
+                untilStdinCloses, Set.copyOf(given));
+    }
+
+    /// These arguments with the number, address and provider of the one listed node that they select.
+    ///
+    /// @throws IllegalArgumentException if they select none, or several
+    NodeArguments listedIn(List<EndpointAddress> nodes) {
+        int[] selected = IntStream.range(0, nodes.size()).filter(number -> selects(number, nodes.get(number))).toArray();
+        if (selected.length != 1) {
+            throw new IllegalArgumentException(conf + " has " + (selected.length == 0 ? "no memory node" : "several memory nodes")
+                    + " matching --node, --host, --port and --device; choose one of " + nodes + " with --node, counting from 0");
+        }
+        EndpointAddress listed = nodes.get(selected[0]);
+        DeviceOptions chosen = given.contains("--device") ? device : device(conf + ":", listed.provider());
+        String host = given.contains("--host") ? device.host() : listed.host();
+        return new NodeArguments(conf, memoryBytes, chosen.withAddress(host, listed.port()), cluster, selected[0], untilStdinCloses, given);
+    }
+
+    private boolean selects(int number, EndpointAddress listed) {
+        boolean hasPort = device.port() != 0;
+        if ((hasPort && device.port() != listed.port()) || (given.contains("--device") && !device.provider().equals(listed.provider()))) {
+            return false;
+        }
+        if (given.contains("--node")) {
+            // The host may differ: behind NAT, a node listens at another address than the one that clients dial.
+            return number == node;
+        }
+        return given.contains("--host") ? device.host().equalsIgnoreCase(listed.host()) : (hasPort || number == node);
     }
 
     NodeOptions options() {
@@ -99,24 +137,5 @@ record NodeArguments(@Nullable Path conf, long memoryBytes, DeviceOptions device
             throw new IllegalArgumentException(option + " " + text + " is no number from 0 to " + max);
         }
         return Integer.parseInt(text);
-    }
-
-    private static long size(String option, String text) {
-        Matcher matcher = SIZE.matcher(text.toLowerCase(Locale.ROOT));
-        if (!matcher.matches()) {
-            throw new IllegalArgumentException(option + " " + text + " is no size; write it as 512m or 2g");
-        }
-        int shift = switch (matcher.group(2)) {
-            case "k" -> 10;
-            case "m" -> 20;
-            case "g" -> 30;
-            default -> 0;
-        };
-        long count = Long.parseLong(matcher.group(1));
-        long bytes = count << shift;
-        if (bytes < 1 << 20 || bytes % (1 << 20) != 0 || bytes >> shift != count || bytes > 1L << 38) {
-            throw new IllegalArgumentException(option + " " + text + " is no multiple of 1 MiB between 1 MiB and 256 GiB");
-        }
-        return bytes;
     }
 }

@@ -68,7 +68,15 @@ final class NodeMain {
             return EXIT_USAGE;
         }
         try {
-            run(parsed, start, in, out, asked);
+            MemcachedConf memcached = null;
+            if (parsed.conf() != null) {
+                Discovery discovery = Discovery.read(parsed.conf());
+                memcached = discovery.memcached().orElse(null);
+                if (memcached == null) {
+                    parsed = parsed.listedIn(discovery.listedNodes());
+                }
+            }
+            run(parsed, memcached, start, in, out, asked);
             return 0;
         } catch (CompletionException e) {
             err.println("leasehold node: the node has failed: " + e.getCause());
@@ -82,10 +90,10 @@ final class NodeMain {
         return EXIT_TROUBLE;
     }
 
-    private static void run(NodeArguments arguments, Function<NodeOptions, MemoryNode> start, InputStream in, PrintStream out,
-            CountDownLatch asked) {
+    private static void run(NodeArguments arguments, @Nullable MemcachedConf memcached, Function<NodeOptions, MemoryNode> start,
+            InputStream in, PrintStream out, CountDownLatch asked) {
         // First, so that a node does not come up where nobody would find it.
-        try (Rendezvous rendezvous = rendezvous(arguments);
+        try (Rendezvous rendezvous = memcached == null ? null : Rendezvous.memcached(memcached, arguments.cluster(), RENDEZVOUS_TIMEOUT);
                 MemoryNode node = start.apply(arguments.options());
                 Membership _ = rendezvous == null ? null : node.join(rendezvous, Membership.PERIOD)) {
             String name = "node/" + arguments.node();
@@ -107,11 +115,6 @@ final class NodeMain {
                 ended.join();
             }
         }
-    }
-
-    private static @Nullable Rendezvous rendezvous(NodeArguments arguments) {
-        return arguments.conf() == null ? null
-                : Rendezvous.memcached(MemcachedConf.read(arguments.conf()), arguments.cluster(), RENDEZVOUS_TIMEOUT);
     }
 
     private static void drain(InputStream in, CountDownLatch ended) {

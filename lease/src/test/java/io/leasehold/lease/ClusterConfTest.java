@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class ClusterConfTest {
     @TempDir
@@ -57,5 +58,24 @@ final class ClusterConfTest {
     void aFileThatIsNotThereIsReported() {
         assertThatThrownBy(() -> ClusterConf.read(folder.resolve("none"))).isInstanceOf(UncheckedIOException.class)
                 .hasMessageContaining("host, port and role");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"\uFEFFa 1 memory\r\nb 2 memory verbs", "a:1 MEMORY\nb:2 Memory Verbs", "a,1,memory,\n,,,\nb, 2, memory, verbs",
+        "sep=;\nHost Name;Port;Role;Provider\na;1;memory\nb;2;memory;verbs", "a\t1\tmemory #left\nb 2 memory verbs # right, top",
+        "role,provider,address\nmemory,,a:1\nmemory,verbs,b:2", "host:port role\na:1 memory\nb:2 memory verbs",
+        "a 1 memory\nme@a 0 client\nme@a 0 client\na 1 client\nb 2 memory verbs"})
+    void readsCommonLayouts(String text) throws IOException {
+        assertThat(ClusterConf.read(write(text)).memoryNodes())
+                .containsExactly(new EndpointAddress("soft", "a", 1, 0), new EndpointAddress("verbs", "b", 2, 0));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', value = {"A:1 memory|line 1", "b 2 memory ;left|#", ";b;2;memory|no host", "b,,memory|no port",
+        "b 2 memory //left|no provider", "host port role|no role", "soft:b:2 2 memory|no host"})
+    void refusesAnAmbiguousLine(String line, String cause) throws IOException {
+        Path file = write("a 1 memory\n\n" + line);
+        assertThatThrownBy(() -> ClusterConf.read(file)).isInstanceOf(IllegalArgumentException.class)
+                .hasMessageContainingAll(file + ", line 3: ", cause);
     }
 }

@@ -5,16 +5,24 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.leasehold.rdma.DeviceOptions;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintStream;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(60)
 final class NodeMainTest {
@@ -62,7 +70,10 @@ final class NodeMainTest {
     @CsvSource({
         "'', --memory is missing",
         "--memory, --memory needs a value",
-        "--memory 2t, --memory 2t is no size",
+        "--memory 2x, --memory 2x is no size",
+        "--memory 2t, between 1 MiB and 256 GiB",
+        "--memory 1.2g, is no multiple of 1 MiB",
+        "--memory 1m --host 127.0.0.1:1 --port 2, names another port",
         "--memory 100k, is no multiple of 1 MiB",
         "--memory 999999999999g, is no multiple of 1 MiB",
         "--memory 2g --port 65536, --port 65536 is no number from 0 to 65535",
@@ -97,5 +108,31 @@ final class NodeMainTest {
     void helpIsNoTrouble() {
         assertThat(run("--help")).isZero();
         assertThat(out.toString(StandardCharsets.UTF_8)).contains("--until-stdin-closes");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"--conf FILE --node 1", "--conf FILE --host ADDRESS", "--node 1 --host ADDRESS"})
+    void listensAtTheAddressOfItsLineOrOption(String options, @TempDir Path folder) throws IOException {
+        String address;
+        try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            address = "127.0.0.1:" + free.getLocalPort();
+        }
+        Path file = Files.writeString(folder.resolve("cluster.conf"), "127.0.0.2 7471 memory\n" + address + " memory\n");
+        assertThat(runWith(file, options.replace("ADDRESS", address))).as("%s", err).isZero();
+        assertThat(out.toString(StandardCharsets.UTF_8)).startsWith("leasehold node 1 at soft:" + address + "/").contains("16 MiB");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"--node 2, no memory node", "--node 0 --port 7472, no memory node", "--device verbs, no memory node",
+        "--host 127.0.0.1, several memory nodes"})
+    void refusesOptionsThatSelectNoSingleLine(String options, String cause, @TempDir Path folder) throws IOException {
+        Path file = Files.writeString(folder.resolve("cluster.conf"), "127.0.0.1 7471 memory\n127.0.0.1 7472 memory\n");
+        assertThat(runWith(file, "--conf FILE " + options)).isEqualTo(1);
+        assertThat(err.toString(StandardCharsets.UTF_8)).contains(file.toString(), cause);
+    }
+
+    private int runWith(Path file, String options) {
+        return run(Stream.of(("--memory 16MiB --until-stdin-closes " + options).split(" "))
+                .map(word -> word.equals("FILE") ? file.toString() : word).toArray(String[]::new));
     }
 }

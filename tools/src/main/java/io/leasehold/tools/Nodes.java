@@ -1,5 +1,6 @@
 package io.leasehold.tools;
 
+import io.leasehold.lease.Discovery;
 import io.leasehold.rdma.MemcachedConf;
 import io.leasehold.rdma.Rendezvous;
 import java.nio.charset.StandardCharsets;
@@ -15,11 +16,12 @@ final class Nodes {
     private static final Duration RENDEZVOUS_TIMEOUT = Duration.ofSeconds(5);
     private static final int NODES_MAX = 1024;
 
-    @Option(names = "--node", paramLabel = "ADDRESS", description = "address that a node printed; may be given several times")
+    @Option(names = "--node", paramLabel = "ADDRESS", split = ",",
+            description = "host:port, or the address that a node printed; may be a list, or given several times")
     private List<String> addresses = new ArrayList<>();
 
     @Option(names = "--conf", paramLabel = "FILE",
-            description = "the nodes that registered in the memcached that FILE names: host, then port")
+            description = "the nodes that a cluster.conf lists, or that registered with the memcached of a memcached.conf")
     private @Nullable Path conf;
 
     @Option(names = "--cluster", paramLabel = "ID", description = "name of the cluster there (default: ${DEFAULT-VALUE})",
@@ -55,14 +57,16 @@ final class Nodes {
         }
         List<String> all = new ArrayList<>(addresses);
         if (conf != null) {
-            all.addAll(registered(conf));
+            Path file = conf;
+            Discovery discovery = Discovery.read(file);
+            discovery.listedNodes().forEach(node -> all.add(node.toString()));
+            discovery.memcached().ifPresent(memcached -> all.addAll(registered(memcached, file)));
         }
         return new Watch(all, device, Duration.ofSeconds(timeoutSeconds));
     }
 
-    private List<String> registered(Path file) {
+    private List<String> registered(MemcachedConf memcached, Path file) {
         List<String> found = new ArrayList<>();
-        MemcachedConf memcached = MemcachedConf.read(file);
         try (Rendezvous rendezvous = Rendezvous.memcached(memcached, cluster, RENDEZVOUS_TIMEOUT)) {
             for (int number = 0; number < numbers; number++) {
                 byte[] address = rendezvous.lookup("node/" + number);

@@ -1,5 +1,6 @@
 package io.leasehold.tools;
 
+import io.leasehold.lease.Discovery;
 import io.leasehold.rdma.MemcachedConf;
 import io.leasehold.rdma.Rendezvous;
 import io.leasehold.rdma.RendezvousException;
@@ -118,7 +119,9 @@ public final class StartTogetherMain {
     }
 
     private static void await(Place place, PrintStream out) {
-        try (Rendezvous rendezvous = Rendezvous.memcached(MemcachedConf.read(Path.of(place.conf())), CLUSTER, RENDEZVOUS_TIMEOUT)) {
+        MemcachedConf memcached = Discovery.read(Path.of(place.conf())).memcached().orElseThrow(() -> new IllegalArgumentException(
+                place.conf() + " lists nodes, but the hosts wait for each other at a memcached; name a memcached.conf"));
+        try (Rendezvous rendezvous = Rendezvous.memcached(memcached, CLUSTER, RENDEZVOUS_TIMEOUT)) {
             rendezvous.barrier("start/" + place.run(), place.hosts(), PATIENCE);
         }
         out.println("host " + place.host() + " of " + place.hosts() + " starts");

@@ -62,7 +62,7 @@ final class Watch implements AutoCloseable {
             try {
                 Session open = session;
                 if (open == null) {
-                    open = Session.connect(address, options);
+                    open = Session.connect(EndpointAddress.parse(address, options.device().provider()), options);
                     session = open;
                     probe = null;
                 }

@@ -8,12 +8,16 @@ import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
+import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
 /// The commands that watch, at real nodes.
@@ -129,5 +133,17 @@ final class WatchMainTest {
         assertThat(run("status", "--node", "nonsense").err()).contains("expected provider:host:port");
         assertThat(run("top", "--interval", "0", "--node", NOBODY).code()).isEqualTo(2);
         assertThat(run("nonsense").code()).isEqualTo(2);
+    }
+
+    @Test
+    void nodesAreNamedByHostAndPortOrByAClusterConf(@TempDir Path folder) throws IOException {
+        NodeOptions options = NodeOptions.ofMemory(16 << 20);
+        try (MemoryNode node = MemoryNode.start(options.withDevice(options.device().withAddress("127.0.0.1", 0)))) {
+            String address = "127.0.0.1:" + node.address().port();
+            Path conf = Files.writeString(folder.resolve("cluster.conf"), address + " memory");
+            Printed printed = run("status", "--node", address + "," + address, "--conf", conf.toString());
+            assertThat(printed.code()).as(printed.err()).isZero();
+            assertThat(printed.lines().stream().skip(1)).hasSize(3).allSatisfy(line -> assertThat(line).contains(address, "16 MiB"));
+        }
     }
 }
