@@ -187,7 +187,7 @@ final class Connection implements Runnable {
             case Request.Count count -> answer(answerOf(true, () -> items.count(count)), count.noreply());
             case Request.Touch touch -> answer(answerOf(true, () -> items.touch(touch.key(), touch.expiry())), touch.noreply());
             case Request.FlushAll flush -> answer(answerOf(false, () -> {
-                server.flush(flush.delaySeconds());
+                server.flush(flush.seconds());
                 return Answers.OK;
             }), flush.noreply());
             case Request.Stats stats -> answerStats(stats.what());

@@ -261,7 +261,7 @@ final class ItemStore implements AutoCloseable {
     }
 
     /// When an item with the expiry `seconds`, as the protocol has it, expires.
-    private long expiresAt(long seconds) {
+    long expiresAt(long seconds) {
         if (seconds == 0) {
             return 0;
         }

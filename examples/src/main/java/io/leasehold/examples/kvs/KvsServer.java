@@ -31,7 +31,6 @@ final class KvsServer implements AutoCloseable {
     private static final int BACKLOG = 1024;
     private static final Duration LOOK_PAUSE = Duration.ofMillis(100);
     private static final Duration CLOSE_PATIENCE = Duration.ofSeconds(10);
-    private static final long FLUSH_DELAY_SECONDS_MAX = Duration.ofDays(36_500).toSeconds();
 
     private final Limits limits;
     private final LongSupplier nanos;
@@ -198,18 +197,20 @@ final class KvsServer implements AutoCloseable {
         connections.forEach(connection -> connection.closeIfOverdue(now));
     }
 
-    /// Carries out `flush_all`: what is there `delaySeconds` from now goes. A later call replaces one that is pending.
-    void flush(long delaySeconds) {
+    /// Carries out `flush_all`: what is there at the time `seconds` goes. As with expiries, more than 30 days are a Unix time.
+    /// A later call replaces one that is pending.
+    void flush(long seconds) {
         statistics.count(Counter.CMD_FLUSH);
         synchronized (timer) {
             if (pendingFlush != null) {
                 pendingFlush.cancel(false);
                 pendingFlush = null;
             }
-            if (delaySeconds > 0) {
-                long delay = Math.min(delaySeconds, FLUSH_DELAY_SECONDS_MAX);
+            long delayMillis = items.expiresAt(seconds) - clock.millis();
+            if (delayMillis > 0) {
                 // On a thread of its own: it takes longer than the timer has time.
-                pendingFlush = timer.schedule(() -> Thread.ofVirtual().name("kvs-flush").start(this::flushLate), delay, TimeUnit.SECONDS);
+                pendingFlush = timer.schedule(() -> Thread.ofVirtual().name("kvs-flush").start(this::flushLate), delayMillis,
+                        TimeUnit.MILLISECONDS);
                 return;
             }
         }

@@ -40,7 +40,7 @@ sealed interface Request {
     }
 
     /// `flush_all`.
-    record FlushAll(long delaySeconds, boolean noreply) implements Request {
+    record FlushAll(long seconds, boolean noreply) implements Request {
     }
 
     /// `stats`, of everything or of what is named.

@@ -165,13 +165,16 @@ final class RequestReader {
         int rest = next;
         touch = OptionalLong.empty();
         if (touches) {
+            while (rest < end && buffer[rest] == ' ') {
+                rest++;
+            }
             while (rest < end && buffer[rest] != ' ' && buffer[rest] != '\n') {
                 rest++;
             }
             if (rest == end && end - start <= LINE_BYTES_MAX) {
                 return true;
             }
-            String word = text(next, rest).stripTrailing();
+            String word = text(next, rest).strip();
             touch = CommandLine.signed(word, Long.MIN_VALUE, Long.MAX_VALUE);
             if (touch.isEmpty()) {
                 ready = new Answered(word.isEmpty() ? Answers.ERROR : Answers.BAD_EXPIRY);

@@ -61,6 +61,10 @@ final class KvsProtocolTest {
         "get~ERROR",
         "get a~END",
         "gat 0~END",
+        "set a 0 0 1|x|gat   0  a~STORED|VALUE a 0 1|x|END",
+        "gats  0 a~END",
+        "set a 0 0 1|x|flush_all 2592000|get a~STORED|OK|VALUE a 0 1|x|END",
+        "set a 0 0 1|x|flush_all 2592001|get a~STORED|OK|END",
         "gat x a~CLIENT_ERROR invalid exptime argument",
         "set a 0 0~ERROR",
         "set a 0 0 1 0 0 0~ERROR",
@@ -232,6 +236,14 @@ final class KvsProtocolTest {
     void flushAllMayBeLate() {
         client.ask("set a 0 0 1\nx\nflush_all 1\n");
         assertThat(client.ask("get a\n")).contains("VALUE");
+        Await.until(PATIENCE, "the item is gone", () -> client.ask("get a\n").equals("END\n"));
+    }
+
+    @Test
+    void flushAllTakesAUnixTime() {
+        long now = Long.parseLong(server.values().get("time"));
+        assertThat(client.ask("set a 0 0 1\nx\nflush_all " + (now + 3_600) + "\nget a\n")).contains("VALUE");
+        client.ask("flush_all " + (now + 2) + "\n");
         Await.until(PATIENCE, "the item is gone", () -> client.ask("get a\n").equals("END\n"));
     }
 
