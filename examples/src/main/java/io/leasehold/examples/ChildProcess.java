@@ -66,7 +66,7 @@ public final class ChildProcess implements AutoCloseable {
     ///
     /// @throws IllegalStateException if there is none within `patience`
     public String awaitFirstLine(Duration patience) throws InterruptedException {
-        long deadline = System.nanoTime() + patience.toNanos();
+        long start = System.nanoTime();
         while (true) {
             @Nullable String line = firstLine.poll(50, TimeUnit.MILLISECONDS);
             if (line != null) {
@@ -75,7 +75,7 @@ public final class ChildProcess implements AutoCloseable {
             if (!process.isAlive() && firstLine.isEmpty()) {
                 throw new IllegalStateException(describe() + " before it printed anything");
             }
-            if (System.nanoTime() > deadline) {
+            if (System.nanoTime() - start > TimeUnit.NANOSECONDS.convert(patience)) {
                 throw new IllegalStateException(name + " printed nothing for " + patience.toSeconds() + " s");
             }
         }
@@ -131,7 +131,7 @@ public final class ChildProcess implements AutoCloseable {
     ///
     /// @throws IllegalStateException if it has not ended well within `patience`
     public void awaitEnd(Duration patience) throws InterruptedException {
-        if (!process.waitFor(patience.toMillis(), TimeUnit.MILLISECONDS)) {
+        if (!process.waitFor(patience)) {
             throw new IllegalStateException(describe() + " after " + patience.toSeconds() + " s");
         }
         if (process.exitValue() != 0) {

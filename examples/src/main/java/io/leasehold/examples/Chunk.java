@@ -1,10 +1,12 @@
 package io.leasehold.examples;
 
+import io.leasehold.rdma.text.TextFile;
 import io.leasehold.structures.Codec;
 import java.io.IOException;
+import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
+import java.text.Normalizer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -30,16 +32,23 @@ record Chunk(int number, int lines, String text) {
     /// Longer lines are cut, at a space if there is one. With 3 bytes a character such a line still fits into a chunk.
     static final int LINE_CHARACTERS_MAX = 2_000;
 
-    private static final Pattern WORD = Pattern.compile("\\p{L}+(?:['’]\\p{L}+)*");
+    /// Most text of all files together.
+    static final int TEXT_MEBIBYTES_MAX = 64;
 
-    /// Reads and splits the files; bytes that are no UTF-8 become U+FFFD.
-    static List<Chunk> split(List<Path> files) throws IOException {
+    /// Combining marks belong to the letter before them. Persian and Indic scripts have zero-width joiners within words.
+    private static final Pattern WORD = Pattern.compile("\\p{L}[\\p{L}\\p{M}]*+(?:['’\\u200C\\u200D][\\p{L}\\p{M}]++)*+");
+
+    /// Reads and splits the files.
+    ///
+    /// @param encoding of files without a byte order mark; empty to detect UTF-8 or UTF-16
+    /// @throws IllegalArgumentException if a file is not text in that encoding
+    static List<Chunk> split(List<Path> files, String encoding) throws IOException {
         List<Chunk> chunks = new ArrayList<>();
         StringBuilder text = new StringBuilder();
         int lines = 0;
         int bytes = 0;
         for (Path file : files) {
-            String content = new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
+            String content = read(file, encoding);
             for (String line : content.lines().flatMap(line -> cut(line).stream()).toList()) {
                 int lineBytes = line.getBytes(StandardCharsets.UTF_8).length + 1;
                 if (bytes + lineBytes > BYTES_MAX) {
@@ -59,6 +68,23 @@ record Chunk(int number, int lines, String text) {
         return chunks;
     }
 
+    private static String read(Path path, String encoding) throws IOException {
+        TextFile file = TextFile.read(path, TEXT_MEBIBYTES_MAX);
+        Charset charset = encoding.isEmpty() ? file.detectEncoding() : file.markedEncoding().orElse(Charset.forName(encoding));
+        String remedy = "; name the encoding, as --encoding ISO-8859-1 (Latin-1), windows-1252 or UTF-16LE";
+        String text;
+        try {
+            text = file.decode(charset);
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException(e.getMessage() + (file.markedEncoding().isEmpty() ? remedy : "; the file is damaged"), e);
+        }
+        // Cyrillic or Arabic in UTF-16 is valid UTF-8, in which every other character is a control character.
+        if (encoding.isEmpty() && text.chars().filter(c -> c < '\t').count() > text.length() / 3) {
+            throw new IllegalArgumentException(path + " is full of control characters if read as " + charset + remedy);
+        }
+        return text;
+    }
+
     private static List<String> cut(String line) {
         if (line.length() <= LINE_CHARACTERS_MAX) {
             return List.of(line);
@@ -76,8 +102,9 @@ record Chunk(int number, int lines, String text) {
     }
 
     /// Adds how often each word of this chunk occurs in it to `counts`; a word is letters and inner apostrophes, in lower case.
+    /// Composed and decomposed accents count as the same word.
     void countWords(Map<String, Long> counts) {
-        Matcher words = WORD.matcher(text.toLowerCase(Locale.ROOT));
+        Matcher words = WORD.matcher(Normalizer.normalize(text.toLowerCase(Locale.ROOT), Normalizer.Form.NFC));
         while (words.find()) {
             counts.merge(words.group(), 1L, Long::sum);
         }

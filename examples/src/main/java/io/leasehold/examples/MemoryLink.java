@@ -1,11 +1,11 @@
 package io.leasehold.examples;
 
 import io.leasehold.lease.Cluster;
+import io.leasehold.lease.Discovery;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.EndpointAddress;
-import io.leasehold.rdma.MemcachedConf;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -26,17 +26,17 @@ public final class MemoryLink implements AutoCloseable {
     /// Connects.
     ///
     /// @param node the address of a node; empty for the cluster
-    /// @param conf the file that names the memcached with which the nodes of the cluster register; it counts if there is no `node`
+    /// @param conf a `cluster.conf` or a `memcached.conf`; it counts if there is no `node`
     /// @param device as [DeviceOptions#parse] reads it; empty for one like the node's
     /// @param options of the session, but for the device
     /// @throws io.leasehold.rdma.RendezvousException if that memcached cannot be reached
     /// @throws io.leasehold.lease.NodeUnavailableException if the node cannot be reached, or no node has registered within 30 s
     public static MemoryLink open(String node, String conf, String device, SessionOptions options) {
         if (!node.isEmpty()) {
-            EndpointAddress address = EndpointAddress.parse(node);
-            return new MemoryLink(null, Session.connect(address, with(device, address, options)));
+            SessionOptions own = with(device, EndpointAddress.parse(node), options);
+            return new MemoryLink(null, Session.connect(EndpointAddress.parse(node, own.device().provider()), own));
         }
-        Cluster cluster = Cluster.watch(MemcachedConf.read(Path.of(conf)), "leasehold", BOARD_PATIENCE);
+        Cluster cluster = Discovery.read(Path.of(conf)).open("leasehold", BOARD_PATIENCE);
         try {
             EndpointAddress first = cluster.await(1, NODE_PATIENCE).getFirst().address();
             return new MemoryLink(cluster, Session.connect(cluster, with(device, first, options)));

@@ -15,11 +15,11 @@ final class Producer {
     /// Puts every chunk whose number is `share` modulo `shares`.
     ///
     /// @return the exit code
-    static int run(WordCountStore.Place place, int share, int shares, List<Path> files)
+    static int run(WordCountStore.Place place, int share, int shares, String encoding, List<Path> files)
             throws IOException, InterruptedException {
         Lifeline lifeline = Lifeline.ofStandardInput();
         try (WordCountStore store = WordCountStore.open(place)) {
-            for (Chunk chunk : Chunk.split(files)) {
+            for (Chunk chunk : Chunk.split(files, encoding)) {
                 if (lifeline.isCut()) {
                     return 1;
                 }

@@ -6,6 +6,7 @@ import io.leasehold.rdma.RdmaException;
 import io.leasehold.rdma.RendezvousException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.charset.Charset;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
@@ -28,9 +29,10 @@ public final class WordCount {
               --producers P    processes that read the files, 1 to 16 (2)
               --consumers C    processes that count, 1 to 16 (2)
               --kill-consumer  kills one consumer half-way, to show that the totals stay right
+              --encoding NAME  of files without a byte order mark, as ISO-8859-1 or windows-1252 (UTF-8 or UTF-16)
               --device DEVICE  soft, the software fabric; verbs, the first RDMA device; or verbs:NAME (what the node has)
               --node ADDRESS   uses a node that runs already, and on which nobody counted yet
-              --conf FILE      the same on all nodes that the memcached knows which FILE names: 0 and those after it
+              --conf FILE      the same on all nodes of a cluster.conf or a memcached.conf: 0 and those after it
               --hosts N        counts on N hosts together, 1 to 64 (1): run the same on each, for the same files, with
               --host I         the number of the host, 1 to N (1)
               --patience S     seconds that the node may take to answer, 1 to 99 (30); one that is gone is given up after a quarter
@@ -59,14 +61,15 @@ public final class WordCount {
     /// @param killConsumer whether to kill a consumer half-way
     /// @param device the device that everybody uses, as [DeviceOptions#parse] reads it; empty for what the node has
     /// @param node the address of the node to use; empty to look it up or to start one
-    /// @param conf where the memcached is that knows the node; empty to start one
+    /// @param conf the file that leads to the nodes; empty to start one
     /// @param host the number of this host, from 1
     /// @param hosts how many hosts count together, each with as many processes
     /// @param run a name that this run alone has, for a node that serves several one after the other; empty for none
     /// @param patience how long the node may take to answer
+    /// @param encoding of files without a byte order mark; empty to detect it
     /// @param files what to count
     record Options(int producers, int consumers, boolean killConsumer, String device, String node, String conf, int host,
-            int hosts, String run, Duration patience, List<Path> files) {
+            int hosts, String run, Duration patience, String encoding, List<Path> files) {
         /// Reads the command line.
         ///
         /// @throws IllegalArgumentException saying what is wrong with it
@@ -77,6 +80,7 @@ public final class WordCount {
             String device = "";
             String node = "";
             String conf = "";
+            String encoding = "";
             int patienceSeconds = System.getProperty(CLUSTER_PROPERTY + ".conf") == null ? PATIENCE_SECONDS : PATIENCE_SECONDS_IN_A_CLUSTER;
             int host = Integer.getInteger(CLUSTER_PROPERTY + ".host", 1);
             int hosts = Integer.getInteger(CLUSTER_PROPERTY + ".hosts", 1);
@@ -87,8 +91,9 @@ public final class WordCount {
                     case "--consumers" -> consumers = number(args, next++, PROCESSES_MAX);
                     case "--kill-consumer" -> killConsumer = true;
                     case "--device" -> device = device(text(args, next++, "a device, as soft or verbs"));
+                    case "--encoding" -> encoding = encoding(text(args, next++, "an encoding, as ISO-8859-1"));
                     case "--node" -> node = text(args, next++, "the address that the node printed");
-                    case "--conf" -> conf = text(args, next++, "the file that names the memcached");
+                    case "--conf" -> conf = text(args, next++, "a cluster.conf or a memcached.conf");
                     case "--host" -> host = number(args, next++, HOSTS_MAX);
                     case "--hosts" -> hosts = number(args, next++, HOSTS_MAX);
                     case "--patience" -> patienceSeconds = number(args, next++, PATIENCE_SECONDS_MAX);
@@ -120,7 +125,16 @@ public final class WordCount {
                 files = List.of(Path.of(file));
             }
             return new Options(producers, consumers, killConsumer, device, node, conf, host, hosts,
-                    System.getProperty(CLUSTER_PROPERTY + ".run", ""), Duration.ofSeconds(patienceSeconds), files);
+                    System.getProperty(CLUSTER_PROPERTY + ".run", ""), Duration.ofSeconds(patienceSeconds), encoding, files);
+        }
+
+        private static String encoding(String name) {
+            // The JDK knows latin1, but not the usual spelling Latin-1.
+            Charset charset = Charset.forName(name, Charset.forName(name.replace("-", ""), null));
+            if (charset == null) {
+                throw new IllegalArgumentException("--encoding '" + name + "' is unknown; write it as UTF-8, ISO-8859-1 or windows-1252");
+            }
+            return charset.name();
         }
 
         private static String device(String text) {
@@ -150,7 +164,7 @@ public final class WordCount {
         try {
             System.exit(switch (args.length > 0 ? args[0] : "") {
                 case "--produce" -> Producer.run(WordCountStore.Place.of(args, 1), Integer.parseInt(args[5]),
-                        Integer.parseInt(args[6]), Stream.of(args).skip(7).map(Path::of).toList());
+                        Integer.parseInt(args[6]), args[7], Stream.of(args).skip(8).map(Path::of).toList());
                 case "--consume" -> Consumer.run(WordCountStore.Place.of(args, 1), Integer.parseInt(args[5]));
                 case "--help" -> {
                     System.out.print(USAGE);

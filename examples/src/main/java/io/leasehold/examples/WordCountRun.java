@@ -2,6 +2,7 @@ package io.leasehold.examples;
 
 import io.leasehold.examples.WordCount.Options;
 import io.leasehold.lease.Cluster;
+import io.leasehold.lease.Discovery;
 import io.leasehold.rdma.MemcachedConf;
 import io.leasehold.rdma.Rendezvous;
 import java.io.IOException;
@@ -20,11 +21,12 @@ import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// One run of [WordCount]: starts the processes, shows how far they are, and compares their result with a local count.
 final class WordCountRun {
     /// A tally notes the chunks it counted, so their number must stay small.
-    private static final long TEXT_BYTES_MAX = 64 << 20;
+    private static final long TEXT_BYTES_MAX = (long) Chunk.TEXT_MEBIBYTES_MAX << 20;
     private static final long NODE_MEGABYTES = 512;
     private static final Duration RENDEZVOUS_PATIENCE = Duration.ofSeconds(10);
     private static final Duration START_PATIENCE = Duration.ofSeconds(30);
@@ -40,6 +42,8 @@ final class WordCountRun {
     private final List<ChildProcess> consumers = new ArrayList<>();
     private final Set<ChildProcess> mourned = new HashSet<>();
     private List<Chunk> chunks = List.of();
+    /// The memcached that `--conf` names, if any.
+    private @Nullable MemcachedConf memcached;
 
     WordCountRun(Options options) {
         this.options = options;
@@ -56,7 +60,7 @@ final class WordCountRun {
                 nodes.add(start("node", "io.leasehold.lease.NodeMain", nodeArguments()));
             }
             // Counted here while the node starts.
-            chunks = Chunk.split(options.files());
+            chunks = Chunk.split(options.files(), options.encoding());
             Map<String, Long> expected = new HashMap<>();
             chunks.forEach(chunk -> chunk.countWords(expected));
             String address = nodes.isEmpty() ? addressOfOthers() : addressOf(nodes.getFirst());
@@ -68,7 +72,7 @@ final class WordCountRun {
                 stopConsumers(progress);
                 code = report(expected, store, progress);
             }
-            if (!options.conf().isEmpty() && !options.run().isEmpty()) {
+            if (memcached != null && !options.run().isEmpty()) {
                 leaveTogether(place);
             }
             return code;
@@ -109,6 +113,13 @@ final class WordCountRun {
         if (options.conf().isEmpty()) {
             return options.node();
         }
+        Discovery discovery = Discovery.read(Path.of(options.conf()));
+        memcached = discovery.memcached().orElse(null);
+        if (memcached == null) {
+            try (Cluster cluster = Cluster.of(discovery.listedNodes())) {
+                return WordCountStore.clusterAddress(cluster.members());
+            }
+        }
         try (Rendezvous rendezvous = rendezvous()) {
             // Where names are kept; a cluster is not there before.
             rendezvous.await("node/0", START_PATIENCE);
@@ -119,7 +130,7 @@ final class WordCountRun {
     }
 
     private Rendezvous rendezvous() {
-        return Rendezvous.memcached(MemcachedConf.read(Path.of(options.conf())), "leasehold", RENDEZVOUS_PATIENCE);
+        return Rendezvous.memcached(Objects.requireNonNull(memcached), "leasehold", RENDEZVOUS_PATIENCE);
     }
 
     /// The node serves others after us, so the first host frees what this run had there, once all have read the result.
@@ -152,7 +163,7 @@ final class WordCountRun {
             int share = (options.host() - 1) * options.producers() + i;
             List<String> arguments = new ArrayList<>(List.of("--produce"));
             arguments.addAll(place.arguments());
-            arguments.addAll(List.of(String.valueOf(share), String.valueOf(shares)));
+            arguments.addAll(List.of(String.valueOf(share), String.valueOf(shares), options.encoding()));
             options.files().forEach(file -> arguments.add(file.toString()));
             producers.add(start("producer " + (share + 1), mainClass, arguments));
         }

@@ -62,8 +62,9 @@ record WordCountStore(Session session, RemoteQueue<Chunk> chunks, RemoteHashMap<
 
         private Session connect() {
             boolean isCluster = address.startsWith(CLUSTER);
+            String provider = device.isEmpty() ? "soft" : DeviceOptions.parse(device).provider();
             List<EndpointAddress> nodes = Stream.of((isCluster ? address.substring(CLUSTER.length()) : address).split(","))
-                    .map(EndpointAddress::parse).toList();
+                    .map(node -> EndpointAddress.parse(node, provider)).toList();
             DeviceOptions own = DeviceOptions.parse(device.isEmpty() ? nodes.getFirst().provider() : device);
             SessionOptions options = SessionOptions.defaults().withDevice(own).withTimeouts(patience, patience);
             return isCluster ? Session.connect(Cluster.of(nodes), options) : Session.connect(nodes.getFirst(), options);

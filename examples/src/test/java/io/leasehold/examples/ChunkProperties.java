@@ -20,7 +20,7 @@ final class ChunkProperties {
         Path file = Files.createTempFile("chunks", ".txt");
         try {
             Files.writeString(file, text);
-            List<Chunk> chunks = Chunk.split(List.of(file, file));
+            List<Chunk> chunks = Chunk.split(List.of(file, file), "");
             String joined = chunks.stream().map(Chunk::text).collect(Collectors.joining());
             assertThat(joined.replace("\n", "")).isEqualTo((text + text).replace("\n", ""));
             for (int i = 0; i < chunks.size(); i++) {

@@ -67,6 +67,18 @@ final class WordCountTest {
         }
     }
 
+    @Test
+    void totalsAreRight_latin1AndAClusterConf() throws Exception {
+        Path text = Files.writeString(directory.resolve("text"), "señor Señor niño", StandardCharsets.ISO_8859_1);
+        NodeOptions options = NodeOptions.ofMemory(256 << 20);
+        try (MemoryNode node = MemoryNode.start(options.withDevice(options.device().withAddress("127.0.0.1", 0)))) {
+            Path conf = Files.writeString(directory.resolve("cluster.conf"), "127.0.0.1:" + node.address().port() + " memory");
+            Process demo = start("--conf", conf.toString(), "--encoding", "Latin-1", "--producers", "1", text.toString());
+            assertThat(output(demo)).contains("3 words, 2 different", "Every count equals");
+            assertThat(exitCode(demo)).isZero();
+        }
+    }
+
     /// Two hosts, on one.
     @Test
     void totalsAreRightOnBoth_twoHosts() throws Exception {

@@ -6,6 +6,7 @@ import io.leasehold.lease.LeaseException;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.RdmaException;
 import io.leasehold.rdma.RendezvousException;
+import io.leasehold.rdma.text.ByteSize;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -32,9 +33,9 @@ public final class HashTable {
               --keys N          keys that all threads share, and as many again for each thread alone, 1 to 1000000 (500)
               --seed N          what their choices come from (1)
               --device DEVICE   soft, the software fabric; verbs, the first RDMA device; or verbs:NAME (what the node has)
-              --memory MIB      how much memory a node of its own has, 16 to 262144 MiB (512)
+              --memory SIZE     how much memory a node of its own has, 16m to 256g; MiB without a unit (512)
               --node ADDRESS    uses a node that runs already
-              --conf FILE       uses all nodes that register with the memcached that FILE names
+              --conf FILE       uses all nodes of a cluster.conf or a memcached.conf
               --hosts N         N hosts use the table together, 1 to 64 (1): run the same on each, with
               --host I          the number of the host, 1 to N (1), and
               --run NAME        a name that nobody used before on that node
@@ -83,9 +84,9 @@ public final class HashTable {
                     case "--keys" -> keys = number(args, i, 1, 1_000_000);
                     case "--seed" -> seed = number(args, i, 0, 999_999_999);
                     case "--device" -> device = device(text(args, i, "a device, as soft or verbs"));
-                    case "--memory" -> mebibytes = number(args, i, 16, 1 << 18);
+                    case "--memory" -> mebibytes = ByteSize.parseMebibytes(args[i], text(args, i, "a size"), 1 << 20, 16, 1 << 18);
                     case "--node" -> node = text(args, i, "the address that the node printed");
-                    case "--conf" -> conf = text(args, i, "the file that names the memcached");
+                    case "--conf" -> conf = text(args, i, "a cluster.conf or a memcached.conf");
                     case "--host" -> host = number(args, i, 1, HOSTS_MAX);
                     case "--hosts" -> hosts = number(args, i, 1, HOSTS_MAX);
                     case "--run" -> run = text(args, i, "a name");

@@ -9,6 +9,8 @@ import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.rdma.RdmaException;
 import io.leasehold.rdma.RendezvousException;
+import io.leasehold.rdma.text.ByteSize;
+import io.leasehold.rdma.text.HostPort;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
@@ -27,10 +29,10 @@ public final class Kvs {
             Usage: kvs [OPTION...]
 
               --port PORT       port to listen at, 0 for any free one (11211)
-              --host HOST       address to listen at (127.0.0.1)
+              --host HOST       host or host:port to listen at (127.0.0.1)
               --node ADDRESS    keeps the items in the memory of this node, as another server printed it
-              --conf FILE       keeps them in the memory of all nodes that register with the memcached that FILE names
-              --memory MIB      how much memory a node of its own has, without --node and --conf, 16 to 262144 MiB (512)
+              --conf FILE       keeps them in the memory of all nodes of a cluster.conf or a memcached.conf
+              --memory SIZE     memory of a node of its own, without --node and --conf, 16m to 256g; MiB without a unit (512)
               --map NAME        the name of the map (kvs)
               --connections N   most clients at once, 1 to 65536 (1024)
               --idle SECONDS    closes connections that ask nothing for so long, 1 to 31536000 (3600)
@@ -45,14 +47,14 @@ public final class Kvs {
     /// What the user asked for.
     ///
     /// @param node the address of the node to use; empty for a cluster, or to start one
-    /// @param conf where the memcached is that knows the nodes of the cluster; empty for a node
+    /// @param conf the file that leads to the nodes of the cluster; empty for a node
     record Options(String host, int port, String node, String conf, int mebibytes, String map, Limits limits, boolean untilStdinCloses) {
         /// Reads the command line.
         ///
         /// @throws IllegalArgumentException saying what is wrong with it
         static Options parse(String[] args) {
             String host = "127.0.0.1";
-            int port = 11211;
+            int port = -1;
             String node = "";
             String conf = "";
             int mebibytes = 512;
@@ -67,8 +69,8 @@ public final class Kvs {
                     case "--host" -> host = text(args, i++, "an address to listen at");
                     case "--port" -> port = number(args, i++, 0, 65_535);
                     case "--node" -> node = text(args, i++, "the address that the node printed");
-                    case "--conf" -> conf = text(args, i++, "the file that names the memcached");
-                    case "--memory" -> mebibytes = number(args, i++, 16, 1 << 18);
+                    case "--conf" -> conf = text(args, i++, "a cluster.conf or a memcached.conf");
+                    case "--memory" -> mebibytes = ByteSize.parseMebibytes("--memory", text(args, i++, "a size"), 1 << 20, 16, 1 << 18);
                     case "--map" -> map = text(args, i++, "the name of a map");
                     case "--connections" -> connections = number(args, i++, 1, 1 << 16);
                     case "--idle" -> idle = number(args, i++, 1, 31_536_000);
@@ -80,7 +82,8 @@ public final class Kvs {
             if (!node.isEmpty() && !conf.isEmpty()) {
                 throw new IllegalArgumentException("--node and --conf both say where the node is; leave one out");
             }
-            return new Options(host, port, node, conf, mebibytes, map,
+            HostPort address = port < 0 ? HostPort.parse(host) : HostPort.parse(host).withPort(port);
+            return new Options(address.host(), address.port().orElse(11211), node, conf, mebibytes, map,
                     new Limits(connections, Duration.ofSeconds(idle), Duration.ofSeconds(request), limits.roomBytes()), untilStdinCloses);
         }
 

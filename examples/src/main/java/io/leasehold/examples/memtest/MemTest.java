@@ -1,6 +1,7 @@
 package io.leasehold.examples.memtest;
 
 import io.leasehold.lease.Cluster;
+import io.leasehold.lease.Discovery;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NodeOptions;
@@ -8,9 +9,9 @@ import io.leasehold.lease.NodeUsage;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.rdma.EndpointAddress;
-import io.leasehold.rdma.MemcachedConf;
 import io.leasehold.rdma.RdmaException;
 import io.leasehold.rdma.RendezvousException;
+import io.leasehold.rdma.text.ByteSize;
 import java.io.PrintStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -32,8 +33,8 @@ public final class MemTest {
             Usage: memtest [OPTION...]
 
               --nodes N      memory nodes, in this process, 1 to 16 (3)
-              --memory MIB   how much memory each has, 1 to 65536 MiB (64)
-              --conf FILE    uses the nodes instead that the memcached knows which FILE names
+              --memory SIZE  how much memory each has, 1m to 64g; MiB without a unit (64)
+              --conf FILE    uses the nodes of a cluster.conf or a memcached.conf instead
               --threads T    threads that exercise the memory, 1 to 256 (8)
               --steps S      what each does, 1 to 10000000 (500)
               --seed N       what their choices come from (1)
@@ -49,7 +50,7 @@ public final class MemTest {
 
     /// What the user asked for.
     ///
-    /// @param conf where the memcached is that knows the nodes; empty to start some
+    /// @param conf the file that leads to the nodes; empty to start some
     record Options(int nodes, int mebibytes, String conf, int threads, int steps, int seed, String run) {
         /// Reads the command line.
         ///
@@ -68,7 +69,7 @@ public final class MemTest {
                 String value = i + 1 < args.length ? args[i + 1] : "";
                 switch (args[i]) {
                     case "--nodes" -> nodes = number(args[i], value, 1, 16);
-                    case "--memory" -> mebibytes = number(args[i], value, 1, 1 << 16);
+                    case "--memory" -> mebibytes = ByteSize.parseMebibytes(args[i], text(args[i], value), 1 << 20, 1, 1 << 16);
                     case "--conf" -> conf = text(args[i], value);
                     case "--threads" -> threads = number(args[i], value, 1, 256);
                     case "--steps" -> steps = number(args[i], value, 1, 10_000_000);
@@ -123,7 +124,7 @@ public final class MemTest {
 
     private static void run(Options options, PrintStream out) throws InterruptedException, ExecutionException {
         if (!options.conf().isEmpty()) {
-            try (Cluster cluster = Cluster.watch(MemcachedConf.read(Path.of(options.conf())), "leasehold", PATIENCE)) {
+            try (Cluster cluster = Discovery.read(Path.of(options.conf())).open("leasehold", PATIENCE)) {
                 cluster.await(1, PATIENCE);
                 exercise(cluster, options, out);
             }

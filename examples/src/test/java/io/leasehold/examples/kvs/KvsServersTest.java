@@ -16,9 +16,9 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.Future;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -161,5 +161,12 @@ final class KvsServersTest {
             }
             Await.until(Duration.ofSeconds(20), "no client is left", () -> server.connections() == 0);
         }
+    }
+
+    @Test
+    void optionsTakeHostPortAndSizes() {
+        assertThat(Kvs.Options.parse("--host db1:11300 --memory 1.5g".split(" ")))
+                .isEqualTo(Kvs.Options.parse("--host db1 --port 11300 --memory 1536".split(" ")))
+                .extracting(Kvs.Options::host, Kvs.Options::port, Kvs.Options::mebibytes).containsExactly("db1", 11_300, 1536);
     }
 }
