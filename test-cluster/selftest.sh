@@ -273,7 +273,7 @@ memcached 10.78.0.4
 node0     10.78.0.4
 node1     10.78.0.5 root@10.78.0.5
 client1   10.78.0.5
-client2   10.78.0.6
+Client2,  10.78.0.6 # letter case, commas and trailing comments do not matter
 HOSTS
   export LEASEHOLD_SSH_OPTIONS="-p $ssh_port -i $work/key -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null -o LogLevel=ERROR"
   expect 0 "hosts by ssh come up" script_by_ssh up --memory 128m --hosts "$work/hosts.conf"

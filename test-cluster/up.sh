@@ -71,7 +71,10 @@ parse() {
     shift
   done
   choose_cluster "$cluster"
-  [[ "$memory" =~ ^[1-9][0-9]{0,5}[mg]$ ]] || refuse "--memory wants a size as 256m or 2g, not '$memory'"
+  # The node parses the size; this only catches a typing error before any host is made.
+  memory=${memory// /}
+  [[ "${memory,,}" =~ ^[0-9]*\.?[0-9]+[kmgt]i?b?$ && "$memory" = *[1-9]* ]] ||
+    refuse "--memory wants a size as 256m, 2GiB or 1.5g, not '$memory'"
   if ! [[ "$port" =~ ^[0-9]{1,5}$ ]] || ((port > 65535)); then refuse "--port wants a number to 65535, not '$port'"; fi
   if [[ -n "$hosts_file" ]]; then
     [[ "$kind" = ssh ]] || refuse "--hosts and --loopback both say where the hosts are; leave one out"
@@ -94,13 +97,19 @@ plan_hosts() {
   done
 }
 
+# hosts_text: the file without a byte order mark, carriage returns and comments, and with blanks between its fields.
+hosts_text() {
+  LC_ALL=C sed -e $'1s/^\xef\xbb\xbf//' -e 's/#.*//' -e $'s/[,;\r]/ /g' <"$hosts_file"
+}
+
 # read_hosts: those of the file, checked.
 read_hosts() {
   local host address destination rest number=0 seen=' ' lines=()
   [[ -r "$hosts_file" ]] || fail "$hosts_file cannot be read; up.sh --help shows what is in such a file"
   while read -r host address destination rest || [[ -n "$host" ]]; do
     number=$((number + 1))
-    if [[ -z "$host" || "$host" = '#'* ]]; then continue; fi
+    if [[ -z "$host" ]]; then continue; fi
+    host=${host,,}
     [[ "$host" =~ ^(memcached|node(0|[1-9][0-9]{0,2})|client[1-9][0-9]{0,2})$ ]] ||
       fail "$hosts_file, line $number: '$host' is no name of a host; call it memcached, node0, node1 ... or client1, client2 ..."
     [[ "$address" =~ ^[0-9A-Za-z.:-]+$ ]] || fail "$hosts_file, line $number: '$host' needs an address"
@@ -108,7 +117,7 @@ read_hosts() {
     [[ "$seen" != *" $host "* ]] || fail "$hosts_file, line $number: there is another $host above"
     seen+="$host "
     lines+=("$host $address ${destination:-$address}")
-  done <"$hosts_file"
+  done < <(hosts_text)
   for host in memcached node0 client1; do
     [[ "$seen" = *" $host "* ]] || fail "$hosts_file has no $host; add a line for it"
   done

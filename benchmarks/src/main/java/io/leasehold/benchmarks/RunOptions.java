@@ -139,6 +139,9 @@ final class RunOptions {
         if (warmUpSeconds != null && !(warmUpSeconds >= 0 && warmUpSeconds <= WARM_UP_SECONDS_MAX)) {
             return misused("--warm-up " + warmUpSeconds + " is outside 0 to " + WARM_UP_SECONDS_MAX + " seconds");
         }
+        // Longer times would overflow as nanoseconds.
+        seconds = Math.clamp(seconds, 0, UNLIMITED.toSeconds());
+        turnMillis = Math.min(turnMillis, UNLIMITED.toMillis());
         PrintStream print = System.out;
         Progress progress = new Progress(System.err);
         print.println("leasehold bench " + name);

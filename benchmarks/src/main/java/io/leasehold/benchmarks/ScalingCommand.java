@@ -36,7 +36,8 @@ final class ScalingCommand implements Callable<Integer> {
             defaultValue = "1,2,4,8,16,32,64")
     private List<Integer> clients = List.of();
 
-    @Option(names = "--values", paramLabel = "BYTES", description = "length of values (default: ${DEFAULT-VALUE})", defaultValue = "64")
+    @Option(names = "--values", paramLabel = "SIZE", converter = SizeConverter.class,
+            description = "length of values (default: ${DEFAULT-VALUE})", defaultValue = "64")
     private int valueBytes;
 
     @Option(names = "--link", paramLabel = "LINK", description = "SHARED_MEMORY or TCP (default: ${DEFAULT-VALUE})",

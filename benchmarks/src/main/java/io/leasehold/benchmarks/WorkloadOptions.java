@@ -39,7 +39,8 @@ final class WorkloadOptions {
             description = "of keys, but for mix D: UNIFORM, ZIPFIAN (0.99) (default: ${DEFAULT-VALUE})", defaultValue = "UNIFORM,ZIPFIAN")
     private List<Distribution> distributions = List.of();
 
-    @Option(names = "--values", split = ",", paramLabel = "BYTES", description = "lengths of values (default: ${DEFAULT-VALUE})")
+    @Option(names = "--values", split = ",", paramLabel = "SIZE", converter = SizeConverter.class,
+            description = "lengths of values (default: ${DEFAULT-VALUE})")
     private List<Integer> values;
 
     @Option(names = "--modes", split = ",", paramLabel = "HOW",
