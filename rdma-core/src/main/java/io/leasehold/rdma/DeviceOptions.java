@@ -7,8 +7,9 @@ import java.util.Set;
 /// How to open a device.
 ///
 /// @param provider the provider's name
-/// @param device which device of the provider: `name`, `name/port` or `name/port/gidIndex`, as `mlx5_0/1/3`; empty for the first
-///        that can be used (the software fabric makes a new one each time)
+/// @param device which device of the provider: `name`, `name/port` or `name/port/gidIndex`, as `mlx5_0/1/3`; empty for the one
+///        that has the address `host`, or else the first that can be used (the software fabric makes a new one each time). The
+///        settings of a [NetworkPath] may follow after a comma, as in `mlx5_0,tclass=106,sl=3`
 /// @param host the address to listen at and to be reached at
 /// @param port the port to listen at; 0 for any free one
 /// @param links the links that may be used, the nearest that reaches the peer is chosen (software fabric only)
@@ -55,23 +56,43 @@ public record DeviceOptions(String provider, String device, String host, int por
     }
 
     /// What a person writes to choose a device: `soft`, `verbs`, or `verbs:` and a name as in [#device()], as `verbs:mlx5_0/1/3`;
-    /// everything else is as in [#soft()] or [#verbs()].
+    /// everything else is as in [#soft()] or [#verbs()]. Path settings may follow either verbs form, as in `verbs,tclass=106`.
     ///
     /// @throws IllegalArgumentException naming the text and the forms expected
     public static DeviceOptions parse(String text) {
         if (text.equals("soft")) {
             return soft();
         }
-        if (text.equals("verbs") || text.startsWith("verbs:")) {
-            return verbs().withDevice(text.substring(Math.min(text.length(), "verbs:".length())));
+        if (text.equals("verbs") || text.startsWith("verbs:") || text.startsWith("verbs,")) {
+            DeviceOptions options = verbs().withDevice(text.replaceFirst("verbs:?", ""));
+            return text.contains(",") ? options.withPath(options.path()) : options;
         }
         throw new IllegalArgumentException("'" + text + "' names no device; write soft for the software fabric, verbs for the first"
                 + " RDMA device, or verbs:NAME for the one that ibv_devices calls NAME");
     }
 
-    /// The same on another device of the provider.
+    /// The same on another device of the provider. The network path stays, unless `name` has path settings.
     public DeviceOptions withDevice(String name) {
-        return new DeviceOptions(provider, name, host, port, links, sharedMemoryDirectory, maxWindows, maxQueuePairs, hostility);
+        String named = name.contains(",") ? name : name + device.substring(deviceName().length());
+        return new DeviceOptions(provider, named, host, port, links, sharedMemoryDirectory, maxWindows, maxQueuePairs, hostility);
+    }
+
+    /// The same on another network path.
+    public DeviceOptions withPath(NetworkPath path) {
+        return withDevice(deviceName() + "," + path);
+    }
+
+    /// The part of [#device()] before the path settings.
+    public String deviceName() {
+        return device.split(",", 2)[0];
+    }
+
+    /// The network path that [#device()] sets.
+    ///
+    /// @throws IllegalArgumentException if a setting is malformed or outside its range
+    public NetworkPath path() {
+        int comma = device.indexOf(',');
+        return comma < 0 ? NetworkPath.builder().build() : NetworkPath.parse(device.substring(comma + 1));
     }
 
     /// The same at another address.

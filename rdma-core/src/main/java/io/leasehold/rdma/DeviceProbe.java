@@ -10,6 +10,7 @@ import static io.leasehold.rdma.WorkCompletionStatus.SUCCESS;
 
 import io.leasehold.rdma.ProbeReport.Subject;
 import java.lang.foreign.Arena;
+import java.lang.foreign.ValueLayout;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -25,6 +26,8 @@ final class DeviceProbe {
     private static final int WINDOW_OFFSET = 1024;
     private static final int WINDOW_BYTES = 64;
     private static final int ANSWER_OFFSET = 2048;
+    /// All its bytes differ, so that a wrong byte order shows.
+    private static final long WORD = 0x0102_0304_0506_0708L;
 
     private final RdmaDevice device;
     private final ProtectionDomain domain;
@@ -140,7 +143,8 @@ final class DeviceProbe {
             for (Verb used : Verb.values()) {
                 boolean allowed = given == used;
                 expect(kind, kind.what + kind.made + given + (allowed ? " opens to " : " refuses ") + used,
-                        allowed ? SUCCESS : REM_ACCESS_ERR, given, pair -> pair.access(used, 0));
+                        allowed ? SUCCESS : REM_ACCESS_ERR, given,
+                        pair -> allowed && used == Verb.ATOMIC ? pair.addAndCompare() : pair.access(used, 0));
             }
         }
         refuses(kind, "the 8 bytes behind " + kind.what + " cannot be read", pair -> pair.access(Verb.READ, WINDOW_BYTES));
@@ -219,6 +223,20 @@ final class DeviceProbe {
             key = new RemoteKey(window.remoteKey()).next().value();
             return finish(holder, batch -> batch.bindMemoryWindow(1, window, key, region, region.address() + WINDOW_OFFSET,
                     WINDOW_BYTES, right.bit()));
+        }
+
+        /// Adds 1 to a known word, and checks that the response and the sum are right in the host's byte order.
+        WorkCompletionStatus addAndCompare() {
+            region.memory().set(ValueLayout.JAVA_LONG, WINDOW_OFFSET, WORD);
+            region.memory().set(ValueLayout.JAVA_LONG, ANSWER_OFFSET, 0);
+            WorkCompletionStatus status = access(Verb.ATOMIC, 0);
+            long previous = region.memory().get(ValueLayout.JAVA_LONG, ANSWER_OFFSET);
+            long sum = region.memory().get(ValueLayout.JAVA_LONG, WINDOW_OFFSET);
+            if (status == SUCCESS && (previous != WORD || sum != WORD + 1)) {
+                throw new RdmaException(RdmaError.UNSUPPORTED,
+                        "adding 1 to 0x%016x returned 0x%016x and left 0x%016x".formatted(WORD, previous, sum));
+            }
+            return status;
         }
 
         WorkCompletionStatus access(Verb verb, int offset) {

@@ -6,7 +6,9 @@ package io.leasehold.rdma;
 ///
 /// @param seed where the decisions come from
 /// @param tearChance that a READ or WRITE is carried out in 8-byte pieces in random order, with other threads let in between
-/// @param delayChance that the responder pauses before it carries a request out
+/// @param delayChance that the responder pauses before it carries a request out. On [Link#LOCAL] also that it pauses between two
+///        packets of a WRITE and checks the key again, and that the response to a READ is lost: the responder then executes that
+///        READ again after a pause, during which unfenced WRITEs and atomics overtake it
 /// @param maxDelayMicros the longest such pause, in microseconds
 /// @param reorderChance that a completion is held back while completions of other queue pairs overtake it
 /// @param breakChance that the connection breaks, before or after the request's effect

@@ -14,7 +14,7 @@ final class ProbeMain {
             all is as it must be, and with 1 if something is not, or there is no such device.
 
               --device DEVICE  verbs, the first RDMA device; verbs:NAME, as ibv_devices names it, or verbs:NAME/PORT/GID-INDEX;
-                               or soft, the software fabric (verbs)
+                               or soft, the software fabric (verbs). Append ,tclass=N ,sl=N or ,pkey-index=N to choose the network path
             """;
     private static final int EXIT_FAILED = 1;
     private static final int EXIT_USAGE = 2;

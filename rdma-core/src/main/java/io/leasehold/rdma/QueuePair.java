@@ -20,6 +20,13 @@ public interface QueuePair extends AutoCloseable {
     /// The address of the connected peer, or `null` before there is one.
     @org.jspecify.annotations.Nullable QueuePairAddress remoteAddress();
 
+    /// The longest WRITE that the connected peer either executes completely or refuses without effect. The peer checks the key for
+    /// each packet, so a longer WRITE can be partly done when it ends with [WorkCompletionStatus#REM_ACCESS_ERR]. The default is 256
+    /// bytes, the smallest path MTU.
+    default int maxWholeWriteBytes() {
+        return 256;
+    }
+
     /// A new reusable builder of send-queue requests for this queue pair. Any number may exist; each is for one thread at a time.
     SendBatch newSendBatch();
 

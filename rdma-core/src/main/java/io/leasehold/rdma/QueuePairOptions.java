@@ -19,6 +19,7 @@ public record QueuePairOptions(CompletionQueue sendQueue, CompletionQueue receiv
         Duration receiverNotReadyTimeout) {
 
     /// Options with common depths: 128 sends, 128 receives, 256 inline bytes, 16 reads and atomics, 5 s and 1 s of patience.
+    /// Broadcom and Intel cards allow fewer inline bytes: see [DeviceAttributes#maxInlineBytes()].
     public static QueuePairOptions of(CompletionQueue sendQueue, CompletionQueue receiveQueue) {
         return new QueuePairOptions(sendQueue, receiveQueue, 128, 128, 256, 16, Duration.ofSeconds(5), Duration.ofSeconds(1));
     }

@@ -26,6 +26,11 @@ public interface RdmaDevice extends AutoCloseable {
     /// What the device is and how much it has.
     DeviceAttributes attributes();
 
+    /// Whether the device executes compare-and-swap and fetch-and-add.
+    default boolean hasAtomics() {
+        return true;
+    }
+
     /// How much of it is in use.
     ResourceCounts resources();
 

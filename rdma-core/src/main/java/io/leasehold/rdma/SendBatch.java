@@ -4,7 +4,10 @@ import java.lang.foreign.MemorySegment;
 
 /// A reusable builder of send-queue work requests: add some, then ring the doorbell once with [#post()].
 ///
-/// Requests are carried out in the order they were added. Each is signalled (it will complete) unless [#unsignalled()] follows it;
+/// Requests start and complete in the order they were added, but a WRITE or atomic can take effect before an earlier READ has read
+/// its bytes, unless [#afterReads()] or [#fence()] follows it.
+///
+/// Each request is signalled (it will complete) unless [#unsignalled()] follows it;
 /// a request that fails always completes. Adding and posting allocate nothing once the builder has grown to its largest batch. A
 /// builder is for one thread at a time and is empty again after every `post()`, whatever that answers.
 ///
@@ -57,6 +60,15 @@ public interface SendBatch {
 
     /// Makes the request added last wait until the READs and atomics before it are done.
     SendBatch fence();
+
+    /// Keeps the request added last from taking effect until all earlier READs of the queue pair, from any builder, have read their
+    /// bytes for good. If the peer refuses one of those READs, the request has no effect.
+    ///
+    /// A device executes a READ again when its response is lost, and checks its key again. This method sets a [#fence()] only where
+    /// that can happen, so it costs nothing on the software fabric. Unlike a fence, it does not let the request send what was read.
+    default SendBatch afterReads() {
+        return fence();
+    }
 
     /// The number of requests added since the last doorbell.
     int size();

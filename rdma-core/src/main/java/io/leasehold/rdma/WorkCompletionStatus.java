@@ -23,8 +23,8 @@ public enum WorkCompletionStatus {
     /// The responder found the request malformed: unaligned atomic, message longer than the receive, too many outstanding reads.
     REM_INV_REQ_ERR,
     /// The responder's key does not allow the access. Nothing was read or changed, unless the key was revoked in the middle of a
-    /// transfer longer than the link carries in one piece: then a first part may have been. Both queue pairs are in the error
-    /// state.
+    /// transfer longer than [QueuePair#maxWholeWriteBytes()]: then a first part may have been. Both queue pairs are in the error
+    /// state. Requests that may have overtaken a refused READ end with [#RETRY_EXC_ERR]; see [SendBatch#afterReads()].
     REM_ACCESS_ERR,
     /// The responder failed while it carried the request out.
     REM_OP_ERR,

@@ -1,6 +1,7 @@
 package io.leasehold.testkit;
 
 import java.time.Duration;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
@@ -27,7 +28,7 @@ public final class Await {
         long start = System.nanoTime();
         long pause = FIRST_PAUSE_NANOS;
         while (!condition.getAsBoolean()) {
-            long left = timeout.toNanos() - (System.nanoTime() - start);
+            long left = Math.max(0, TimeUnit.NANOSECONDS.convert(timeout)) - (System.nanoTime() - start);
             if (left <= 0 || Thread.currentThread().isInterrupted()) {
                 return false;
             }

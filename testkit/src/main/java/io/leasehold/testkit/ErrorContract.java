@@ -290,4 +290,18 @@ public interface ErrorContract extends FabricContract {
             }
         }
     }
+
+    @Test
+    default void aChangeThatWaitsForARefusedReadHasNoEffect() {
+        try (Testbed bed = testbed()) {
+            Endpoint client = bed.connect().client();
+            MemoryRegion target = bed.server().region(64, Host.EVERYTHING);
+            MemoryRegion local = bed.client().region(64, Host.EVERYTHING);
+            client.post(requests -> requests
+                    .read(1, local, 0, 8, target.address(), wrong(target.remoteKey()))
+                    .fetchAndAdd(2, local, 8, target.address(), target.remoteKey(), 1).afterReads());
+            assertThat(client.await(2)).extracting(Completed::status).containsExactly(REM_ACCESS_ERR, WR_FLUSH_ERR);
+            assertThat(target.memory().get(ValueLayout.JAVA_LONG, 0)).isZero();
+        }
+    }
 }

@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 
@@ -49,7 +50,7 @@ public final class FragileDevice implements RdmaDevice {
     public CompletableFuture<Integer> breakUntil(CompletableFuture<?> over, RandomGenerator chance, Duration longestPause) {
         return CompletableFuture.supplyAsync(() -> {
             int breaks = 0;
-            while (!Await.holdsWithin(Duration.ofNanos(chance.nextLong(longestPause.toNanos())), over::isDone)) {
+            while (!Await.holdsWithin(Duration.ofNanos(chance.nextLong(TimeUnit.NANOSECONDS.convert(longestPause))), over::isDone)) {
                 int before = connected().size();
                 if (breakOne(chance)) {
                     breaks++;
@@ -79,6 +80,11 @@ public final class FragileDevice implements RdmaDevice {
     @Override
     public DeviceAttributes attributes() {
         return delegate.attributes();
+    }
+
+    @Override
+    public boolean hasAtomics() {
+        return delegate.hasAtomics();
     }
 
     @Override

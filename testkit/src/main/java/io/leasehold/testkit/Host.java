@@ -126,7 +126,9 @@ public final class Host implements AutoCloseable {
         CompletionQueue completions = device.createCompletionQueue(COMPLETIONS);
         QueuePair queuePair;
         try {
-            queuePair = ofDomain.createQueuePair(options.apply(QueuePairOptions.of(completions, completions)));
+            QueuePairOptions usual = QueuePairOptions.of(completions, completions);
+            int inlineBytes = Math.min(usual.maxInlineBytes(), device.attributes().maxInlineBytes());
+            queuePair = ofDomain.createQueuePair(options.apply(usual.withMaxInlineBytes(inlineBytes)));
         } catch (RuntimeException e) {
             completions.close();
             throw e;

@@ -231,6 +231,11 @@ final class MutantBatch implements SendBatch {
     }
 
     @Override
+    public SendBatch afterReads() {
+        return modify(SendBatch::afterReads);
+    }
+
+    @Override
     public SendBatch fence() {
         return modify(SendBatch::fence);
     }

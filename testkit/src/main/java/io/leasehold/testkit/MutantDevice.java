@@ -134,6 +134,11 @@ public final class MutantDevice implements RdmaDevice {
     }
 
     @Override
+    public boolean hasAtomics() {
+        return delegate.hasAtomics();
+    }
+
+    @Override
     public ResourceCounts resources() {
         return delegate.resources();
     }

@@ -41,6 +41,11 @@ record MutantQueuePair(MutantDevice device, QueuePair delegate) implements Queue
     }
 
     @Override
+    public int maxWholeWriteBytes() {
+        return delegate.maxWholeWriteBytes();
+    }
+
+    @Override
     public SendBatch newSendBatch() {
         return new MutantBatch(device, this);
     }

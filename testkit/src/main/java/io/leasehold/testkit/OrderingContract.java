@@ -240,4 +240,60 @@ public interface OrderingContract extends FabricContract {
             }
         }
     }
+
+    @Test
+    default void aReadDoesNotSeeTheWriteThatWaitsForIt() {
+        try (Testbed bed = testbed()) {
+            Endpoint client = bed.connect().client();
+            MemoryRegion target = bed.server().region(64, Host.EVERYTHING);
+            MemoryRegion local = bed.client().region(64, Host.EVERYTHING);
+            for (int round = 1; round <= ROUNDS; round++) {
+                local.memory().set(ValueLayout.JAVA_LONG, 8, round);
+                client.post(requests -> requests.read(1, local, 0, 8, target.address(), target.remoteKey()));
+                client.post(requests -> requests.write(2, local, 8, 8, target.address(), target.remoteKey()).afterReads());
+                assertThat(client.await(2)).allMatch(Completed::succeeded);
+                assertThat(local.memory().get(ValueLayout.JAVA_LONG, 0)).isEqualTo(round - 1);
+            }
+        }
+    }
+
+    /// Structures read a flag and then the data that it announces, with one doorbell.
+    @Test
+    default void aReadIsNoOlderThanTheReadBeforeIt() throws Exception {
+        raceWithCounter((requests, race) -> requests
+                .read(1, race.local, LENGTH, 8, race.flagAddress(), race.remote.remoteKey())
+                .read(2, race.local, 0, 8, race.remote.address(), race.remote.remoteKey()));
+    }
+
+    /// Structures post dependent atomics without a fence between them.
+    @Test
+    default void anAtomicIsNoOlderThanTheAtomicBeforeIt() throws Exception {
+        raceWithCounter((requests, race) -> requests
+                .fetchAndAdd(1, race.local, LENGTH, race.flagAddress(), race.remote.remoteKey(), 0)
+                .fetchAndAdd(2, race.local, 0, race.remote.address(), race.remote.remoteKey(), 0));
+    }
+
+    /// Another queue pair increments the data and then the flag, so the data is never behind a flag that was fetched before it.
+    private void raceWithCounter(Announcement fetchFlagThenData) throws Exception {
+        try (Testbed bed = testbed(); ExecutorService threads = Executors.newSingleThreadExecutor()) {
+            Endpoint reader = bed.connect().client();
+            Endpoint writer = bed.connect().client();
+            Race race = new Race(bed);
+            Future<?> counting = threads.submit(() -> {
+                for (int round = 0; round < ROUNDS; round++) {
+                    writer.post(requests -> requests
+                            .fetchAndAdd(1, race.local, 8, race.remote.address(), race.remote.remoteKey(), 1)
+                            .fetchAndAdd(2, race.local, 16, race.flagAddress(), race.remote.remoteKey(), 1));
+                    assertThat(writer.await(2)).allMatch(Completed::succeeded);
+                }
+            });
+            do {
+                reader.post(requests -> fetchFlagThenData.add(requests, race));
+                assertThat(reader.await(2)).allMatch(Completed::succeeded);
+                assertThat(race.local.memory().get(ValueLayout.JAVA_LONG, 0))
+                        .isGreaterThanOrEqualTo(race.local.memory().get(ValueLayout.JAVA_LONG, LENGTH));
+            } while (!counting.isDone());
+            counting.get();
+        }
+    }
 }

@@ -107,6 +107,12 @@ final class SimulatedBatch implements SendBatch {
     }
 
     @Override
+    public SendBatch afterReads() {
+        delegate.afterReads();
+        return this;
+    }
+
+    @Override
     public SendBatch fence() {
         delegate.fence();
         return this;

@@ -81,6 +81,11 @@ public final class SimulatedDevice implements RdmaDevice {
     }
 
     @Override
+    public boolean hasAtomics() {
+        return delegate.hasAtomics();
+    }
+
+    @Override
     public ResourceCounts resources() {
         return delegate.resources();
     }

@@ -55,6 +55,11 @@ record SimulatedQueuePair(Simulation simulation, SimulatedProcess owner, QueuePa
     }
 
     @Override
+    public int maxWholeWriteBytes() {
+        return delegate.maxWholeWriteBytes();
+    }
+
+    @Override
     public SendBatch newSendBatch() {
         return new SimulatedBatch(this, delegate.newSendBatch());
     }

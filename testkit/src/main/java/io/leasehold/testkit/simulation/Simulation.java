@@ -344,7 +344,8 @@ public final class Simulation implements Redirected.World {
 
         @Override
         public ScheduledFuture<?> schedule(Runnable task, long delay, TimeUnit unit) {
-            VirtualTimer timer = new VirtualTimer(nowNanos + unit.toNanos(delay), numbers++, task);
+            long delayNanos = Math.min(unit.toNanos(delay), Long.MAX_VALUE - nowNanos);
+            VirtualTimer timer = new VirtualTimer(nowNanos + delayNanos, numbers++, task);
             timers.add(timer);
             return timer;
         }

@@ -20,6 +20,7 @@ final class LocalWire implements Wire {
     private final WorkQueues peer;
     // One for both ends: burnt through, the connection is no more.
     private final AtomicBoolean fuse;
+    private final ReadReplay replay;
     private @Nullable LocalWire twin;
     // Runs while the peer has no receive for the request at the head.
     private @Nullable Future<?> patience;
@@ -28,6 +29,7 @@ final class LocalWire implements Wire {
         this.own = own;
         this.peer = peer;
         this.fuse = fuse;
+        replay = new ReadReplay(own, peer.responder().mischief(), slot -> carryOutAtPeer(own.sends().requests(), slot));
     }
 
     /// The end of `one` of a new connection with `other`; the other end is its [#twin].
@@ -51,17 +53,27 @@ final class LocalWire implements Wire {
 
     @Override
     public int pump(long limit) {
+        if (!replay.retransmitIfDue()) {
+            return TELL_PEER | FAILED;
+        }
         SendQueue queue = own.sends();
         int effects = NOTHING;
         while (queue.started() < limit && own.state() != QueuePairState.ERR) {
             int slot = queue.slot(queue.started());
+            if (replay.blocks(slot)) {
+                break;
+            }
             WorkRequests requests = queue.requests();
             WorkCompletionStatus status = requests.isLocal(slot) ? own.carryOutLocally(requests, slot)
                     : carryOutAtPeer(requests, slot);
             if (status == Responder.NOT_READY) {
                 return effects | waitForReceive();
             }
+            boolean deferred = replay.defers(status);
             queue.start(1);
+            if (deferred) {
+                continue;
+            }
             stopWaiting();
             queue.finish(status);
             effects |= TELL_PEER;
@@ -131,7 +143,7 @@ final class LocalWire implements Wire {
         int key = requests.remoteKey(slot);
         return switch (opcode) {
             case WorkRequests.READ -> responder.read(remote, key, length, space, local);
-            case WorkRequests.WRITE -> responder.write(space, local, remote, key, length);
+            case WorkRequests.WRITE -> responder.writePackets(space, local, remote, key, length);
             case WorkRequests.COMPARE_AND_SWAP -> answer(responder, space, local, responder.compareAndSwap(remote, key,
                     requests.get(slot, WorkRequests.OPERAND), requests.get(slot, WorkRequests.SWAP)));
             case WorkRequests.FETCH_AND_ADD -> answer(responder, space, local,
@@ -185,6 +197,11 @@ final class LocalWire implements Wire {
     }
 
     @Override
+    public int maxWholeWriteBytes() {
+        return peer.responder().mischief().splitsWrites() ? Mischief.PACKET_BYTES : Frame.SEGMENT_BYTES;
+    }
+
+    @Override
     public void settle(int effects) {
         if ((effects & FAILED) != 0) {
             own.finishError("the peer's request failed");
@@ -201,7 +218,7 @@ final class LocalWire implements Wire {
 
     @Override
     public long giveUp() {
-        long inDoubt = own.sends().done() + (patience == null ? 0 : 1);
+        long inDoubt = own.sends().started() + (patience == null ? 0 : 1);
         stopWaiting();
         return inDoubt;
     }

@@ -16,6 +16,8 @@ final class Mischief {
     static final int OF_SENDS = 1;
     /// What completions of the receive queue meet.
     static final int OF_RECEIVES = 2;
+    /// The payload of a packet on the hostile local link: the smallest path MTU.
+    static final int PACKET_BYTES = 256;
     private static final long PURPOSES = 3;
     private static final long SPREAD = 0x9e37_79b9_7f4a_7c15L;
     private static final int HOLD_MIN_MICROS = 50;
@@ -57,9 +59,29 @@ final class Mischief {
 
     /// Pauses before a request.
     void delay() {
-        if (!none && happens(hostility.delayChance()) && hostility.maxDelayMicros() > 0) {
-            LockSupport.parkNanos(1000L * (1 + random.nextInt(hostility.maxDelayMicros())));
+        if (delays()) {
+            LockSupport.parkNanos(delayNanos());
         }
+    }
+
+    /// Whether a request, a packet or a response is delayed.
+    boolean delays() {
+        return !none && happens(hostility.delayChance()) && hostility.maxDelayMicros() > 0;
+    }
+
+    /// The length of a delay that [#delays] has decided on.
+    long delayNanos() {
+        return 1000L * (1 + random.nextInt(hostility.maxDelayMicros()));
+    }
+
+    /// Whether [#bytesBeforeDelay] ever splits a WRITE.
+    boolean splitsWrites() {
+        return hostility.delayChance() > 0 && hostility.maxDelayMicros() > 0;
+    }
+
+    /// How many bytes of a WRITE arrive before a delayed packet; `length` if no packet is delayed.
+    int bytesBeforeDelay(int length) {
+        return length > PACKET_BYTES && delays() ? PACKET_BYTES * random.nextInt(1, Math.ceilDiv(length, PACKET_BYTES)) : length;
     }
 
     /// Whether the connection breaks at this request.

@@ -5,6 +5,7 @@ import io.leasehold.rdma.AsyncEvent;
 import io.leasehold.rdma.WorkCompletionOpcode;
 import io.leasehold.rdma.WorkCompletionStatus;
 import java.lang.foreign.MemorySegment;
+import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /// The responder half of a queue pair: carries out what the peer asks, after every check that hardware makes.
@@ -76,6 +77,22 @@ final class Responder {
             return refuseAccess("WRITE", address, key, length);
         }
         return WorkCompletionStatus.SUCCESS;
+    }
+
+    /// As [#write], but the hostile fabric may delay a packet. The key can be revoked meanwhile, which leaves the earlier packets written.
+    WorkCompletionStatus writePackets(MemorySegment from, long source, long address, int key, int length) {
+        int first = mischief.bytesBeforeDelay(length);
+        // A device checks the whole range at the first packet.
+        if (first == length || enter(address, key, length, AccessFlag.REMOTE_WRITE) == null) {
+            return write(from, source, address, key, length);
+        }
+        WorkCompletionStatus status = write(from, source, address, key, first);
+        if (status != WorkCompletionStatus.SUCCESS) {
+            return status;
+        }
+        hold.leave();
+        LockSupport.parkNanos(mischief.delayNanos());
+        return write(from, source + first, address + first, key, length - first);
     }
 
     /// Compares and swaps; see [#previous].

@@ -73,6 +73,12 @@ final class SoftQueuePair implements QueuePair {
     }
 
     @Override
+    public int maxWholeWriteBytes() {
+        Wire wire = queues.wire();
+        return wire == null ? QueuePair.super.maxWholeWriteBytes() : wire.maxWholeWriteBytes();
+    }
+
+    @Override
     public SendBatch newSendBatch() {
         return new SoftSendBatch(queues);
     }

@@ -172,6 +172,12 @@ final class SoftSendBatch implements SendBatch {
     }
 
     @Override
+    public SendBatch afterReads() {
+        requests.addFlag(last(), WorkRequests.AFTER_READS);
+        return this;
+    }
+
+    @Override
     public SendBatch fence() {
         requests.addFlag(last(), WorkRequests.FENCED);
         return this;

@@ -299,6 +299,11 @@ final class TcpWire implements RemoteWire, PolledWire, Runnable {
     }
 
     @Override
+    public int maxWholeWriteBytes() {
+        return output.segmentBytes();
+    }
+
+    @Override
     public void settle(int left) {
         if ((left & FAILED) != 0) {
             own.finishError("a request failed");

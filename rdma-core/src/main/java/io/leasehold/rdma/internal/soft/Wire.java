@@ -15,6 +15,9 @@ sealed interface Wire permits LocalWire, RemoteWire {
     /// @return what the caller has to do when it has released the lock: any of the constants, for [#settle]
     int pump(long limit);
 
+    /// See [io.leasehold.rdma.QueuePair#maxWholeWriteBytes()].
+    int maxWholeWriteBytes();
+
     /// Does what [#pump] left; the caller holds no lock.
     void settle(int effects);
 

@@ -30,6 +30,7 @@ final class WorkRequests {
     static final int UNSIGNALLED = 1;
     static final int FENCED = 2;
     static final int INLINE = 4;
+    static final int AFTER_READS = 8;
 
     static final int ID = 0;
     static final int CONTROL = 1;
@@ -126,6 +127,11 @@ final class WorkRequests {
     boolean isShortRead(int slot, int bytes) {
         long control = words[slot * STRIDE + CONTROL];
         return (control & (0xff | FENCED << FLAGS_SHIFT)) == READ && (int) (control >>> LENGTH_SHIFT) <= bytes;
+    }
+
+    /// Whether the request is one-sided and may be executed while an earlier READ still waits for its response.
+    boolean mayOvertakeRead(int slot) {
+        return !has(slot, FENCED | AFTER_READS) && (opcode(slot) == WRITE || answersIntoMemory(slot));
     }
 
     /// Whether the request is carried out on this side alone.

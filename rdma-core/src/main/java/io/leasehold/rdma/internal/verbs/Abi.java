@@ -187,7 +187,9 @@ final class Abi {
         static final int PEER_GID = 56;
         static final int OWN_GID_INDEX = 76;
         static final int HOP_LIMIT = 77;
+        static final int TRAFFIC_CLASS = 78;
         static final int PEER_LID = 80;
+        static final int SERVICE_LEVEL = 82;
         static final int IS_GLOBAL = 85;
         static final int ROUTE_PORT = 86;
         static final int PKEY_INDEX = 120;

@@ -7,6 +7,7 @@ import io.leasehold.rdma.RdmaError;
 import io.leasehold.rdma.RdmaException;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.UnknownHostException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -14,6 +15,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /// A device that was chosen, opened and checked.
 ///
@@ -23,8 +25,9 @@ import java.util.stream.Collectors;
 /// @param attributes what it has
 /// @param maxScatters most local ranges of one request
 /// @param isRxe whether it is the kernel's software device, whose oddities are known
+/// @param hasAtomics whether it executes atomic operations
 record OpenedContext(long context, ContextOperations operations, VerbsPort port, DeviceAttributes attributes, int maxScatters,
-        boolean isRxe) {
+        boolean isRxe, boolean hasAtomics) {
     /// Which calls are critical, see [ContextOperations]: `none`, `poll` or `all`.
     private static final String CRITICAL = "leasehold.verbs.critical";
     private static final String NO_RDMA = "no RDMA on this machine: ";
@@ -37,14 +40,15 @@ record OpenedContext(long context, ContextOperations operations, VerbsPort port,
     ///
     /// @throws RdmaException with one sentence that says what is missing and how to get it
     static OpenedContext open(VerbsLibrary library, DeviceOptions options) {
-        DeviceName wanted = DeviceName.parse(options.device());
+        DeviceName wanted = DeviceName.of(options);
+        byte[] host = address(options.host());
         List<VerbsLibrary.ListedDevice> devices = list(library);
         try {
             List<RdmaException> reasons = new ArrayList<>();
-            for (VerbsLibrary.ListedDevice device : devices) {
+            for (VerbsLibrary.ListedDevice device : byPreference(library, devices, wanted, host)) {
                 if (wanted.name().isEmpty() || wanted.name().equals(device.name())) {
                     try {
-                        return open(library, device, wanted, options);
+                        return open(library, device, wanted, options, host);
                     } catch (RdmaException e) {
                         reasons.add(e);
                     }
@@ -58,6 +62,33 @@ record OpenedContext(long context, ContextOperations operations, VerbsPort port,
             };
         } finally {
             library.freeDevices();
+        }
+    }
+
+    /// Puts the devices that have the address `host` first: peers that reach this address may have no route to the others.
+    private static List<VerbsLibrary.ListedDevice> byPreference(VerbsLibrary library, List<VerbsLibrary.ListedDevice> devices,
+            DeviceName wanted, byte[] host) {
+        if (devices.size() < 2 || !wanted.name().isEmpty()) {
+            return devices;
+        }
+        return Stream.concat(devices.stream().filter(device -> hasAddress(library, device, wanted, host)), devices.stream())
+                .distinct().toList();
+    }
+
+    private static boolean hasAddress(VerbsLibrary library, VerbsLibrary.ListedDevice device, DeviceName wanted, byte[] host) {
+        try (Scratch scratch = new Scratch()) {
+            long context = library.openDevice(device.pointer());
+            try {
+                long info = scratch.allocate(Abi.DeviceInfo.BYTES);
+                library.queryDevice(context, info);
+                int ports = RawMemory.getByte(info + Abi.DeviceInfo.PORTS);
+                return VerbsPort.choose(library, context, device.name(), wanted, ports, host).hasAddress(host);
+            } finally {
+                library.closeDevice(context);
+            }
+        } catch (NativeFailure | RdmaException e) {
+            // The attempt to use this device reports the cause, if no other device works.
+            return false;
         }
     }
 
@@ -80,7 +111,7 @@ record OpenedContext(long context, ContextOperations operations, VerbsPort port,
     }
 
     private static OpenedContext open(VerbsLibrary library, VerbsLibrary.ListedDevice device, DeviceName wanted,
-            DeviceOptions options) {
+            DeviceOptions options, byte[] host) {
         long context;
         try {
             context = library.openDevice(device.pointer());
@@ -100,12 +131,12 @@ record OpenedContext(long context, ContextOperations operations, VerbsPort port,
             String critical = library.allowsCritical() ? System.getProperty(CRITICAL, "poll") : "none";
             var operations = new ContextOperations(context, critical.equals("all") && !isRxe, !critical.equals("none"));
             VerbsPort port = VerbsPort.choose(library, context, device.name(), wanted,
-                    RawMemory.getByte(info + Abi.DeviceInfo.PORTS), address(options.host()));
+                    RawMemory.getByte(info + Abi.DeviceInfo.PORTS), host);
             DeviceAttributes attributes = attributes(device.name(), info, port, inline, 
                     options.maxWindows() == 0 ? Set.of() : windowTypes(info, operations), options);
             opened = true;
             return new OpenedContext(context, operations, port, attributes, Math.max(1, number(info, Abi.DeviceInfo.MAX_SCATTERS)),
-                    isRxe);
+                    isRxe, hasAtomics(info));
         } catch (NativeFailure e) {
             throw e.toRdmaException("opening RDMA device " + device.name());
         } finally {
@@ -115,19 +146,23 @@ record OpenedContext(long context, ContextOperations operations, VerbsPort port,
         }
     }
 
+    private static boolean hasAtomics(long info) {
+        return RawMemory.getInt(info + Abi.DeviceInfo.ATOMICS) != Abi.DeviceInfo.NO_ATOMICS;
+    }
+
     /// Who names no device gets one on which all works.
     private static void demandAtomics(long info, String name) {
-        if (RawMemory.getInt(info + Abi.DeviceInfo.ATOMICS) == Abi.DeviceInfo.NO_ATOMICS) {
-            throw new RdmaException(RdmaError.UNSUPPORTED, "RDMA device " + name + " has no atomic operations, as those that speak "
-                    + "iWARP; name another one, or this one to use it all the same, by DeviceOptions.withDevice");
+        if (!hasAtomics(info)) {
+            throw new RdmaException(RdmaError.UNSUPPORTED, "RDMA device " + name + " has no atomic operations, which memory nodes "
+                    + "and sessions need; a program that uses only other verbs can name it with DeviceOptions.withDevice");
         }
     }
 
-    /// The bytes of a numeric address; a name is not looked up.
+    /// The address of `host`, as the listener resolves it; empty if it is unknown, which the listener reports.
     private static byte[] address(String host) {
         try {
-            return InetAddress.ofLiteral(host).getAddress();
-        } catch (IllegalArgumentException e) {
+            return InetAddress.getByName(host).getAddress();
+        } catch (UnknownHostException e) {
             return new byte[0];
         }
     }

@@ -7,6 +7,7 @@ import io.leasehold.rdma.QueuePairState;
 final class PairTransitions {
     private static final QueuePairState[] STATES = QueuePairState.values();
     private static final int HOPS_MAX = 64;
+    private static final int MTU_MIN_BYTES = 256;
     /// What a queue pair takes requests for: the rights are those of regions and windows.
     static final int EVERY_RIGHT = AccessFlag.mask(AccessFlag.LOCAL_WRITE, AccessFlag.REMOTE_READ,
             AccessFlag.REMOTE_WRITE, AccessFlag.REMOTE_ATOMIC);
@@ -15,6 +16,7 @@ final class PairTransitions {
     private final VerbsPort port;
     private final long pointer;
     private final int number;
+    private volatile int pathMtuBytes = MTU_MIN_BYTES;
 
     PairTransitions(VerbsLibrary library, VerbsPort port, long pointer, int number) {
         this.library = library;
@@ -23,11 +25,17 @@ final class PairTransitions {
         this.number = number;
     }
 
+    /// The payload of one packet; the smallest possible one unless [#toReadyToReceive] has chosen it.
+    int pathMtuBytes() {
+        return pathMtuBytes;
+    }
+
     /// RESET to INIT. The queue pair takes every kind of request.
     void toInit() {
         try (Scratch scratch = new Scratch()) {
             long attributes = attributes(scratch, QueuePairState.INIT);
             RawMemory.putByte(attributes + Abi.PairAttributes.PORT, port.number());
+            RawMemory.putShort(attributes + Abi.PairAttributes.PKEY_INDEX, port.path().partitionIndex());
             RawMemory.putInt(attributes + Abi.PairAttributes.ACCESS, EVERY_RIGHT);
             modify(attributes, Abi.PairAttributes.MASK_INIT, QueuePairState.INIT);
         }
@@ -39,7 +47,8 @@ final class PairTransitions {
     void toReadyToReceive(PeerInfo peer, int serves) {
         try (Scratch scratch = new Scratch()) {
             long attributes = attributes(scratch, QueuePairState.RTR);
-            RawMemory.putInt(attributes + Abi.PairAttributes.PATH_MTU, Math.min(port.mtu(), peer.mtu()));
+            int mtu = Math.min(port.mtu(), peer.mtu());
+            RawMemory.putInt(attributes + Abi.PairAttributes.PATH_MTU, mtu);
             RawMemory.putInt(attributes + Abi.PairAttributes.PEER_NUMBER, peer.address().number());
             RawMemory.putInt(attributes + Abi.PairAttributes.RECEIVE_PSN, peer.psn());
             RawMemory.putByte(attributes + Abi.PairAttributes.MAX_PEER_READ_ATOMIC, serves);
@@ -48,10 +57,13 @@ final class PairTransitions {
             RawMemory.putBytes(attributes + Abi.PairAttributes.PEER_GID, peer.gid());
             RawMemory.putByte(attributes + Abi.PairAttributes.OWN_GID_INDEX, port.gidIndex());
             RawMemory.putByte(attributes + Abi.PairAttributes.HOP_LIMIT, HOPS_MAX);
+            RawMemory.putByte(attributes + Abi.PairAttributes.TRAFFIC_CLASS, port.path().trafficClass());
+            RawMemory.putByte(attributes + Abi.PairAttributes.SERVICE_LEVEL, port.path().serviceLevel());
             RawMemory.putByte(attributes + Abi.PairAttributes.IS_GLOBAL, port.needsGid(peer.gid()) ? 1 : 0);
             RawMemory.putShort(attributes + Abi.PairAttributes.PEER_LID, peer.lid());
             RawMemory.putByte(attributes + Abi.PairAttributes.ROUTE_PORT, port.number());
             modify(attributes, Abi.PairAttributes.MASK_RTR, QueuePairState.RTR);
+            pathMtuBytes = MTU_MIN_BYTES << (mtu - 1);
         }
     }
 

@@ -16,6 +16,7 @@ final class SendRing {
     private final int[] opcodes;
     private final int[] lengths;
     private final int[] keys;
+    private final boolean[] fenced;
     /// Where the last bytes of an answer come, 0 if that is not watched; the mark that was put there, and what was there before.
     private final long[] answers;
     private final long[] marks;
@@ -32,6 +33,7 @@ final class SendRing {
         opcodes = new int[size];
         lengths = new int[size];
         keys = new int[size];
+        fenced = new boolean[size];
         answers = new long[size];
         marks = new long[size];
         overwritten = new long[size];
@@ -59,9 +61,18 @@ final class SendRing {
         opcodes[at] = opcode;
         lengths[at] = lengthBytes;
         keys[at] = key;
+        fenced[at] = false;
         answers[at] = 0;
         windows[at] = window;
         regions[at] = region;
+    }
+
+    void markFenced(long position) {
+        fenced[(int) position & mask] = true;
+    }
+
+    boolean isFenced(long position) {
+        return fenced[(int) position & mask];
     }
 
     /// Marks the last 8 bytes of where the answer to the request comes, to see whether it has come. Each mark is another: of two

@@ -178,6 +178,11 @@ public final class VerbsDevice implements RdmaDevice {
     }
 
     @Override
+    public boolean hasAtomics() {
+        return opened.hasAtomics();
+    }
+
+    @Override
     public ResourceCounts resources() {
         return new ResourceCounts(domains.size(), regions.size(), allWindows.size(), boundWindows.get(), queuePairs.count(),
                 completionQueues.count(), threads.count());

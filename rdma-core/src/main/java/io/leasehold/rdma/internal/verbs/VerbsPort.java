@@ -1,11 +1,14 @@
 package io.leasehold.rdma.internal.verbs;
 
+import io.leasehold.rdma.NetworkPath;
 import io.leasehold.rdma.RdmaError;
 import io.leasehold.rdma.RdmaException;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.stream.IntStream;
 
 /// The port and the GID that the queue pairs of a device use.
 ///
@@ -16,7 +19,8 @@ import java.util.List;
 /// @param maxMessageBytes longest transfer
 /// @param gidIndex the place of the GID in the port's table
 /// @param gid its 16 bytes
-record VerbsPort(int number, int lid, boolean global, int mtu, long maxMessageBytes, int gidIndex, byte[] gid) {
+/// @param path the class of service and the partition
+record VerbsPort(int number, int lid, boolean global, int mtu, long maxMessageBytes, int gidIndex, byte[] gid, NetworkPath path) {
     private static final int GIDS_MAX = 1024;
     private static final int SUBNET_BYTES = 8;
 
@@ -55,21 +59,23 @@ record VerbsPort(int number, int lid, boolean global, int mtu, long maxMessageBy
     private record Candidate(int index, Kind kind, byte[] gid) {
     }
 
-    /// Chooses the port and the GID that `wanted` names, or else the first active port and its best GID: one of the address at
-    /// which the device is to be reached before others, and of several the best [Kind] with the lowest index.
+    /// Chooses the port and the GID that `wanted` names, or else an active port and its best GID. A port and a GID that have the
+    /// address `host` come before others; then the first port, and the best [Kind] with the lowest index.
     ///
     /// @param host the address at which the device is to be reached
     /// @throws RdmaException with [RdmaError#UNSUPPORTED] if there is no such port or GID, or no port is up
     static VerbsPort choose(VerbsLibrary library, long context, String device, DeviceName wanted, int ports, byte[] host) {
         try (Scratch scratch = new Scratch()) {
             long attributes = scratch.allocate(Abi.PortInfo.BYTES);
-            for (int port = 1; port <= ports; port++) {
+            List<Integer> order = IntStream.rangeClosed(1, ports).boxed()
+                    .sorted(Comparator.comparing(port -> !hasAddress(library, context, port, host))).toList();
+            for (int port : order) {
                 if (wanted.port() != 0 && wanted.port() != port) {
                     continue;
                 }
                 library.queryPort(context, port, attributes);
                 if (RawMemory.getInt(attributes + Abi.PortInfo.STATE) == Abi.PortInfo.ACTIVE) {
-                    return of(port, attributes, choose(gids(library, context, port), device, wanted, host));
+                    return of(port, attributes, choose(gids(library, context, port), device, wanted, host), wanted.path());
                 }
             }
         }
@@ -78,12 +84,21 @@ record VerbsPort(int number, int lid, boolean global, int mtu, long maxMessageBy
                 + "active; bring its link or network interface up (ibv_devinfo shows its state)");
     }
 
-    private static VerbsPort of(int port, long attributes, Candidate gid) {
+    private static boolean hasAddress(VerbsLibrary library, long context, int port, byte[] host) {
+        return gids(library, context, port).stream().anyMatch(candidate -> isOf(candidate.gid(), host));
+    }
+
+    /// Whether the chosen GID is that of the IP address `host`.
+    boolean hasAddress(byte[] host) {
+        return isOf(gid, host);
+    }
+
+    private static VerbsPort of(int port, long attributes, Candidate gid, NetworkPath path) {
         return new VerbsPort(port, RawMemory.getShort(attributes + Abi.PortInfo.LID) & 0xffff,
                 RawMemory.getByte(attributes + Abi.PortInfo.LINK_LAYER) == Abi.PortInfo.ETHERNET
                         || (RawMemory.getByte(attributes + Abi.PortInfo.FLAGS) & Abi.PortInfo.GLOBAL_ROUTE) != 0,
                 RawMemory.getInt(attributes + Abi.PortInfo.ACTIVE_MTU),
-                RawMemory.getInt(attributes + Abi.PortInfo.MAX_MESSAGE_BYTES) & 0xffff_ffffL, gid.index(), gid.gid());
+                RawMemory.getInt(attributes + Abi.PortInfo.MAX_MESSAGE_BYTES) & 0xffff_ffffL, gid.index(), gid.gid(), path);
     }
 
     private static List<Candidate> gids(VerbsLibrary library, long context, int port) {

@@ -147,6 +147,11 @@ public final class VerbsQueuePair implements QueuePair {
     }
 
     @Override
+    public int maxWholeWriteBytes() {
+        return transitions.pathMtuBytes();
+    }
+
+    @Override
     public SendBatch newSendBatch() {
         return new VerbsSendBatch(this);
     }

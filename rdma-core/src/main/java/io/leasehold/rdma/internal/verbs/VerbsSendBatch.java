@@ -299,9 +299,18 @@ final class VerbsSendBatch implements SendBatch, RequestChain {
     }
 
     @Override
+    public SendBatch afterReads() {
+        return addFlag(ReadFences.AFTER_READS);
+    }
+
+    @Override
     public SendBatch fence() {
+        return addFlag(Abi.FENCE);
+    }
+
+    private SendBatch addFlag(int flag) {
         long flags = last() + Abi.SendRequest.FLAGS;
-        RawMemory.putInt(flags, RawMemory.getInt(flags) | Abi.FENCE);
+        RawMemory.putInt(flags, RawMemory.getInt(flags) | flag);
         return this;
     }
 

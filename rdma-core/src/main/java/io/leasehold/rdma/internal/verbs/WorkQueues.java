@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 /// **What a flushed request has done.** `WR_FLUSH_ERR` of a device says that it did not see the request answered, not that the peer
 /// did not carry it out. Here it promises the latter, as [WorkCompletionStatus] says, and so it is passed on if the peer is known to
 /// have refused an earlier request, or if the queue pair was known to be in ERR when the request was posted; otherwise the request
-/// completes with `RETRY_EXC_ERR`.
+/// completes with `RETRY_EXC_ERR`. A refused READ proves nothing about changes before the next fence: see [ReadFences].
 ///
 /// **What is posted in ERR** is not given to the device, whatever that would make of it: it completes as flushed when all that the
 /// device has been given is retired. Lest the last of that is carried out without a word, a *nudge* is posted behind it, once.
@@ -44,6 +44,7 @@ final class WorkQueues {
     private final int sendPlaces;
     private final int receivePlaces;
     private final SendRing ring;
+    private final ReadFences fences = new ReadFences();
     private final ReceiveRing receiveRing;
     private final ReentrantLock sendLock = new ReentrantLock();
     private final ReentrantLock receiveLock = new ReentrantLock();
@@ -58,6 +59,8 @@ final class WorkQueues {
     private boolean quietEnd;
     /// Whether the peer refused a request; under the lock of the completion queue.
     private boolean refusedByPeer;
+    /// Whether that request was a READ and no fenced request has been retired since; under the same lock.
+    private boolean behindRefusedRead;
     /// Whether it was logged that the library refused to post; once a life is enough.
     private volatile boolean refusalLogged;
     /// Whether the device refused the rest of the batch that is being posted; under the send lock.
@@ -97,6 +100,7 @@ final class WorkQueues {
         quietEnd = false;
         refusalLogged = false;
         refusedByPeer = false;
+        behindRefusedRead = false;
         lostAnswer = false;
     }
 
@@ -387,6 +391,9 @@ final class WorkQueues {
             int length = lengthOf(request);
             ring.put(position, RawMemory.getLong(request + Abi.SendRequest.ID), opcode, length, key, batch.window(i),
                     batch.region(i));
+            if (fences.resolve(request, opcode)) {
+                ring.markFenced(position);
+            }
             // Only what is known to be memory of a region; a chain of raw addresses may name anything.
             if (watchesAnswers && batch instanceof VerbsSendBatch && length >= Long.BYTES && hasAnswer(opcode)) {
                 long place = RawMemory.getLong(RawMemory.getLong(request + Abi.SendRequest.SCATTER_LIST) + Abi.Scatter.ADDRESS);
@@ -435,6 +442,7 @@ final class WorkQueues {
     /// not take are flushed.
     private PostStatus refused(VerbsQueuePair queuePair, RequestChain batch, int at, int to, long position, int status) {
         releaseBinds(batch, at, batch.size());
+        fences.rejected();
         for (int i = at; i < to; i++) {
             RawMemory.putLong(batch.request(i) + Abi.SendRequest.ID, ring.id(position + i - at));
             ring.unwatch(position + i - at);
@@ -669,11 +677,14 @@ final class WorkQueues {
         long position = ring.retired();
         WorkCompletionStatus told = status;
         if (status == WorkCompletionStatus.WR_FLUSH_ERR) {
-            if (ring.isRemote(position) && !refusedByPeer && position < errorFrom) {
+            behindRefusedRead &= !ring.isFenced(position);
+            boolean mayHaveOvertaken = behindRefusedRead && ring.opcode(position) != Abi.READ;
+            if (ring.isRemote(position) && (!refusedByPeer || mayHaveOvertaken) && position < errorFrom) {
                 told = WorkCompletionStatus.RETRY_EXC_ERR;
             }
-        } else {
-            refusedByPeer |= isRefusal(status);
+        } else if (isRefusal(status)) {
+            refusedByPeer = true;
+            behindRefusedRead |= ring.opcode(position) == Abi.READ;
         }
         into.set(ring.id(position), told, ring.completionOpcode(position), number, 0);
         into.setVendorError(vendorError);

@@ -73,6 +73,8 @@ final class RandomTrafficTest {
                 add(id);
                 if (random.nextInt(3) == 0) {
                     batch.fence();
+                } else {
+                    batch.afterReads();
                 }
                 if (id < requests - 1 && random.nextBoolean()) {
                     batch.unsignalled();

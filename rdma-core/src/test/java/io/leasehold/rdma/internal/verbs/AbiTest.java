@@ -104,6 +104,7 @@ final class AbiTest {
                 "qp_access_flags", Abi.PairAttributes.ACCESS, "ah_attr.grh.dgid", Abi.PairAttributes.PEER_GID,
                 "ah_attr.grh.sgid_index", Abi.PairAttributes.OWN_GID_INDEX, "ah_attr.grh.hop_limit", Abi.PairAttributes.HOP_LIMIT,
                 "ah_attr.dlid", Abi.PairAttributes.PEER_LID, "ah_attr.is_global", Abi.PairAttributes.IS_GLOBAL,
+                "ah_attr.grh.traffic_class", Abi.PairAttributes.TRAFFIC_CLASS, "ah_attr.sl", Abi.PairAttributes.SERVICE_LEVEL,
                 "ah_attr.port_num", Abi.PairAttributes.ROUTE_PORT, "pkey_index", Abi.PairAttributes.PKEY_INDEX,
                 "max_rd_atomic", Abi.PairAttributes.MAX_READ_ATOMIC,
                 "max_dest_rd_atomic", Abi.PairAttributes.MAX_PEER_READ_ATOMIC,

@@ -535,7 +535,7 @@ final class BreakdownTest {
     }
 
     private boolean isGlobal(boolean global, byte[] own, byte[] others) {
-        var port = new VerbsPort(1, 7, global, 5, 1 << 20, 0, own);
+        var port = new VerbsPort(1, 7, global, 5, 1 << 20, 0, own, DeviceOptions.verbs().path());
         PeerInfo info = peer.info();
         new PairTransitions(fake, port, queuePair.pointer(), 1).toReadyToReceive(
                 new PeerInfo(info.address(), info.psn(), 8, others, info.mtu(), 1, 1, info.patienceMicros()), 1);

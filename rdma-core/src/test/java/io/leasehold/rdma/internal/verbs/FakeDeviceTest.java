@@ -123,6 +123,40 @@ final class FakeDeviceTest {
     }
 
     @Test
+    void onlyTheFirstChangeAfterAReadIsFenced_whicheverBuilderPostedTheRead() {
+        batch.write(1, region, 0, 8, 0, 0).afterReads().post();
+        queuePair.newSendBatch().read(2, region, 0, 8, 0, 0).post();
+        batch.fetchAndAdd(3, region, 0, 0, 0, 1).afterReads().write(4, region, 0, 8, 0, 0).afterReads().post();
+        assertThat(fake.posted()).extracting(one -> one.number(Abi.SendRequest.FLAGS) & ~Abi.SIGNALED)
+                .containsExactly(0, 0, Abi.FENCE, 0);
+    }
+
+    @Test
+    void aFenceIsSetAgain_whenTheDeviceRejectedIt() {
+        batch.read(1, region, 0, 8, 0, 0).post();
+        fake.refuse(0, NativeFailure.ENOMEM);
+        assertThat(batch.write(2, region, 0, 8, 0, 0).afterReads().post()).isEqualTo(PostStatus.QUEUE_FULL);
+        batch.write(2, region, 0, 8, 0, 0).afterReads().post();
+        assertThat(fake.posted().getLast().number(Abi.SendRequest.FLAGS)).isEqualTo(Abi.SIGNALED | Abi.FENCE);
+    }
+
+    @Test
+    void changesBehindARefusedReadAreInDoubt_upToTheFirstFence() {
+        batch.read(1, region, 0, 8, 0, 0).fetchAndAdd(2, region, 0, 0, 0, 1).read(3, region, 0, 8, 0, 0)
+                .write(4, region, 0, 8, 0, 0).write(5, region, 0, 8, 0, 0).afterReads().write(6, region, 0, 8, 0, 0).post();
+        List<FakeVerbs.Posted> posted = fake.posted();
+        complete(posted.getFirst(), REM_ACCESS_ERR);
+        posted.stream().skip(1).forEach(request -> complete(request, WR_FLUSH_ERR));
+        assertThat(poll()).extracting(Polled::status)
+                .containsExactly(REM_ACCESS_ERR, RETRY_EXC_ERR, WR_FLUSH_ERR, RETRY_EXC_ERR, WR_FLUSH_ERR, WR_FLUSH_ERR);
+    }
+
+    @Test
+    void aWriteIsWholeUpToThePathMtu() {
+        assertThat(queuePair.maxWholeWriteBytes()).isEqualTo(4096);
+    }
+
+    @Test
     void aReusedBuilderLeavesNothingBehind() {
         batch.compareAndSwap(1, region, 0, 0x4000, 0xdd, -1, -1).post();
         batch.localInvalidate(2, 0x100).post();

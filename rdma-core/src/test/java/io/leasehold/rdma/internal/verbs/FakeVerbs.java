@@ -25,7 +25,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 
 /// A device without a device: the structures of libibverbs, filled in as a library would, and a context whose function pointers
 /// lead back into Java. It completes what is posted at once and well, unless told otherwise.
-public final class FakeVerbs implements VerbsLibrary {
+public class FakeVerbs implements VerbsLibrary {
     private static final Linker LINKER = Linker.nativeLinker();
     private static final ValueLayout.OfLong P = ValueLayout.JAVA_LONG;
     private static final ValueLayout.OfInt I = ValueLayout.JAVA_INT;
@@ -118,6 +118,7 @@ public final class FakeVerbs implements VerbsLibrary {
     int calls;
 
     /// A device of its own.
+    @SuppressWarnings("this-escape") // Nothing calls the function pointers before the device is opened.
     public FakeVerbs() {
         stub(Abi.Context.POST_SEND, "postSend", I, P, P, P);
         stub(Abi.Context.POST_RECV, "postReceive", I, P, P, P);
@@ -207,8 +208,12 @@ public final class FakeVerbs implements VerbsLibrary {
 
     /// Ends a receive of a queue pair as a device would.
     public synchronized void completeReceive(VerbsQueuePair pair, PostedReceive receive, int bytes, int immediate) {
-        completions.get(RawMemory.getLong(pair.pointer() + Abi.Handle.PAIR_RECEIVE_QUEUE))
-                .add(new Completed(receive.tag(), 0, RECEIVE, pair.number(), bytes, immediate));
+        completeReceive(pair.pointer(), receive, bytes, immediate);
+    }
+
+    synchronized void completeReceive(long pair, PostedReceive receive, int bytes, int immediate) {
+        completions.get(RawMemory.getLong(pair + Abi.Handle.PAIR_RECEIVE_QUEUE))
+                .add(new Completed(receive.tag(), 0, RECEIVE, RawMemory.getInt(pair + Abi.Handle.PAIR_NUMBER), bytes, immediate));
     }
 
     /// Has it remember nothing but the last tag: for measuring.
