@@ -81,4 +81,22 @@
       <scope>test</scope>
     </dependency>
   </dependencies>
+
+  <profiles>
+    <profile>
+      <!-- A build that compiles no tests makes no test jar either. -->
+      <id>fake-cards</id>
+      <activation><property><name>maven.test.skip</name><value>!true</value></property></activation>
+      <dependencies>
+        <!-- Fake verbs devices with the limits of cards. -->
+        <dependency>
+          <groupId>io.leasehold</groupId>
+          <artifactId>leasehold-rdma-core</artifactId>
+          <version>${project.version}</version>
+          <type>test-jar</type>
+          <scope>test</scope>
+        </dependency>
+      </dependencies>
+    </profile>
+  </profiles>
 </project>

@@ -16,6 +16,9 @@ import org.jspecify.annotations.Nullable;
 /// it were carried out, those after it were not, unless the connection broke, and [#outcome(int)] says which is which. Results
 /// stay valid until `reset()` or `close()`. Executing allocates nothing once the batch has grown to its largest use. For one
 /// thread at a time.
+///
+/// A read never sees a later write or atomic of the batch. On an RDMA device that takes a fence, so each change that directly follows
+/// a read costs one more round trip there.
 public final class Batch implements AutoCloseable {
     /// How one operation of an executed batch ended.
     public enum Outcome {

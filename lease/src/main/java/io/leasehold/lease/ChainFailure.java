@@ -20,8 +20,8 @@ final class ChainFailure {
         if (doubtful < 0) {
             return certain(chain, describe(chain, chain.from));
         }
-        String why = chain.errorStatus == WorkCompletionStatus.REM_ACCESS_ERR && chain.lengthBytes(doubtful) > WorkChain.WHOLE_MAX
-                ? ": it was refused, but longer ones than " + WorkChain.WHOLE_MAX + " bytes are in pieces; some"
+        String why = chain.errorStatus == WorkCompletionStatus.REM_ACCESS_ERR && chain.mayBePartial(doubtful)
+                ? ": it was refused, but a write of this length travels in pieces; some"
                 : ": the connection broke before the answer came; it";
         String what = describe(chain, doubtful) + why + " may have been carried out: read before trying again";
         if (chain.fault == Fault.IN_DOUBT) {

@@ -63,6 +63,7 @@ final class Connector implements ControlLine.Source, AutoCloseable {
         Duration share = options.requestTimeout().dividedBy(RESPONSE_SHARE);
         response = share.compareTo(RESPONSE_MIN) < 0 ? RESPONSE_MIN : share;
         try {
+            DeviceRequirements.check(device);
             domain = taken(device.allocateProtectionDomain());
             // Room for all that one pair flushes while completions of the one before are still there.
             controlCompletions = taken(device.createCompletionQueue(2 * (ControlLine.SENDS + ControlCodec.RECEIVES)));
@@ -181,7 +182,8 @@ final class Connector implements ControlLine.Source, AutoCloseable {
     }
 
     private QueuePairOptions options(CompletionQueue completions, int sends, int receives) {
-        return QueuePairOptions.of(completions, completions).withDepth(sends, receives).withTimeouts(response, response);
+        return QueuePairOptions.of(completions, completions).withDepth(sends, receives).withMaxInlineBytes(0)
+                .withTimeouts(response, response);
     }
 
     private static Duration left(long deadlineNanos) {

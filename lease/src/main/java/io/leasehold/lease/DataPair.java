@@ -27,6 +27,8 @@ final class DataPair {
     final int index;
     /// Which activation made it the active one; the keys of that activation open windows through it.
     final int generation;
+    /// The longest WRITE that has no effect if the node refuses it.
+    final int maxWholeWriteBytes;
     /// The chains that it flushed before they were carried out, in any order; [WorkChain#flushOrder] tells the true one.
     final ConcurrentLinkedQueue<WorkChain> flushed = new ConcurrentLinkedQueue<>();
     private final int depth;
@@ -40,6 +42,7 @@ final class DataPair {
         this.index = index;
         this.generation = generation;
         this.depth = depth;
+        maxWholeWriteBytes = queuePair.maxWholeWriteBytes();
         word = new AtomicLong(depth);
     }
 

@@ -5,7 +5,7 @@ import java.lang.foreign.MemorySegment;
 /// Transfers that are longer than the scratch memory of one operation: by a batch, in parts.
 final class LargeTransfer {
     /// Longest part, and most scratch memory. When a lease ends meanwhile, parts of a WRITE may have been written, and of one part
-    /// its first [WorkChain#WHOLE_MAX] bytes or more.
+    /// its first packets.
     static final long PART_MAX = 64L << 20;
 
     private LargeTransfer() {

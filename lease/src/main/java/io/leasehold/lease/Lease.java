@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
 /// The data operations take one round trip, allocate nothing, and throw [LeaseExpiredException] without touching the network when
 /// the lease has ended by the holder's clock, [OutOfBoundsException] when they leave the range, [AccessDeniedException] when the
 /// lease lacks the right or the node refuses them, [OutcomeUnknownException] or [NodeUnavailableException] when the connection
-/// breaks. A transfer longer than 64 MiB is made in parts. Thread-safe.
+/// breaks. A refused write of more than one packet may be partly done, and throws [OutcomeUnknownException] too.
+/// A transfer longer than 64 MiB is made in parts. Thread-safe.
 public final class Lease implements AutoCloseable {
     private final SessionCore session;
     private final long id;

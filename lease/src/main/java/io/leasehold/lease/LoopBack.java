@@ -56,7 +56,7 @@ final class LoopBack implements AutoCloseable {
             wait = new CompletionWait(completions, SystemClock.NANOS);
             answers = domain.register(arena.allocate(DOORBELL_MAX * Long.BYTES, Long.BYTES), EnumSet.of(AccessFlag.LOCAL_WRITE));
             opened.push(answers::close);
-            options = QueuePairOptions.of(completions, completions).withDepth(DOORBELL_MAX, 1);
+            options = QueuePairOptions.of(completions, completions).withDepth(DOORBELL_MAX, 1).withMaxInlineBytes(0);
             near = domain.createQueuePair(options);
             opened.push(() -> near.close());
             far = domain.createQueuePair(options);

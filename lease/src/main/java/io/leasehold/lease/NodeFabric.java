@@ -46,6 +46,7 @@ final class NodeFabric implements AutoCloseable {
     private final int connectionsMax;
 
     private NodeFabric(RdmaDevice device, NodeOptions options, ConnectionHandler handler, ArrayDeque<AutoCloseable> opened) {
+        DeviceRequirements.check(device);
         this.device = device;
         this.opened = opened;
         DeviceAttributes attributes = device.attributes();

@@ -8,6 +8,10 @@ import org.jspecify.annotations.Nullable;
 ///
 /// A READ and a WRITE are repeated by the session when the connection breaks. If that of a WRITE failed too, the cause is that
 /// failure; an atomic is never repeated, and then there is no cause.
+///
+/// It is also thrown when the node refuses a WRITE longer than one packet, because the lease may have ended after the first packets
+/// were written. The cause is then a [LeaseExpiredException] or an [AccessDeniedException]. A packet holds 256 to 4,096 bytes on an
+/// RDMA device, 16 KiB over shared memory and 64 KiB on the other links of the software fabric.
 public final class OutcomeUnknownException extends LeaseException {
     private static final long serialVersionUID = 1;
 

@@ -7,6 +7,7 @@ import java.lang.foreign.MemorySegment;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.util.Arrays;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /// Data operations that are posted with one doorbell, carried out in order, and waited for together. Reused for ever: a single
@@ -61,9 +62,6 @@ final class WorkChain {
 
     /// Most operations of one chain: what its part of a work request id can count.
     static final int LENGTH_MAX = 1 << 20;
-    /// Longest WRITE that a device refuses as a whole: what the software fabric carries in one piece. Of a longer one a first part
-    /// may have been written when its key was revoked.
-    static final int WHOLE_MAX = 1 << 16;
     private static final int POSITION_BITS = 20;
     private static final int GENERATION_BITS = 24;
 
@@ -330,6 +328,10 @@ final class WorkChain {
                     requests.compareAndSwap(id, region, locals[i], remotes[i], key, operands[i], desireds[i]);
                 case FETCH_AND_ADD -> requests.fetchAndAdd(id, region, locals[i], remotes[i], key, operands[i]);
             }
+            if (kinds[i] != Kind.READ) {
+                // Also at the start of a chain: if it overtook another caller's READ that is then refused, it would be in doubt.
+                requests.afterReads();
+            }
             if (i < last) {
                 requests.unsignalled();
             }
@@ -381,11 +383,16 @@ final class WorkChain {
 
     private boolean mayBeDone(int position, WorkCompletionStatus how) {
         return switch (how) {
-            case REM_ACCESS_ERR -> kinds[position] == Kind.WRITE && lengths[position] > WHOLE_MAX;
+            case REM_ACCESS_ERR -> mayBePartial(position);
             // The node may have answered, and there was no place for the answer.
             case LOC_PROT_ERR -> kinds[position].isAtomic();
             default -> how.mayHaveTakenEffect();
         };
+    }
+
+    /// Whether the posted operation is a WRITE of several packets, of which the first stay written if a later one is refused.
+    boolean mayBePartial(int position) {
+        return kinds[position] == Kind.WRITE && lengths[position] > Objects.requireNonNull(pair).maxWholeWriteBytes;
     }
 
     /// Whether the first error is final for its request, which is not repeated. If the node has refused it, none behind it was carried

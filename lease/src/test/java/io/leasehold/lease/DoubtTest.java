@@ -24,6 +24,8 @@ import org.junit.jupiter.api.Timeout;
 /// What may have been carried out is never reported as if it had not been, whatever happens after the connection broke.
 @Timeout(60)
 class DoubtTest {
+    private static final int WHOLE_WRITE_BYTES = 1 << 16;
+
     private static final byte[] BYTES = {1, 2, 3, 4, 5, 6, 7, 8};
 
     private final DoubtfulClient client = new DoubtfulClient();
@@ -204,18 +206,18 @@ class DoubtTest {
     void longWriteThatIsRefusedMayHaveBeenCarriedOutInPart() {
         Lease wide = client.session.acquireWrite(DoubtfulClient.START, ScriptedNode.MEMORY_BYTES, Duration.ofSeconds(50));
         client.report(WorkCompletionStatus.REM_ACCESS_ERR, WorkCompletionOpcode.RDMA_WRITE, 1, () -> { });
-        assertThatThrownBy(() -> wide.write(0, new byte[WorkChain.WHOLE_MAX + 1])).isInstanceOf(OutcomeUnknownException.class)
+        assertThatThrownBy(() -> wide.write(0, new byte[WHOLE_WRITE_BYTES + 1])).isInstanceOf(OutcomeUnknownException.class)
                 .hasMessageContaining("in pieces").hasCauseInstanceOf(AccessDeniedException.class);
         client.report(WorkCompletionStatus.REM_ACCESS_ERR, WorkCompletionOpcode.RDMA_WRITE, 2, () -> { });
-        assertThatThrownBy(() -> wide.write(0, new byte[WorkChain.WHOLE_MAX])).isInstanceOf(AccessDeniedException.class);
+        assertThatThrownBy(() -> wide.write(0, new byte[WHOLE_WRITE_BYTES])).isInstanceOf(AccessDeniedException.class);
         try (Batch batch = client.session.batch()) {
-            batch.write(wide, 0, MemorySegment.ofArray(new byte[WorkChain.WHOLE_MAX + 1]));
+            batch.write(wide, 0, MemorySegment.ofArray(new byte[WHOLE_WRITE_BYTES + 1]));
             batch.write(wide, 0, MemorySegment.ofArray(BYTES));
             client.report(WorkCompletionStatus.REM_ACCESS_ERR, WorkCompletionOpcode.RDMA_WRITE, 1, () -> { });
             assertThatThrownBy(batch::execute).isInstanceOf(AccessDeniedException.class);
             assertThat(batch.outcome(1)).isEqualTo(Batch.Outcome.REFUSED);
             batch.reset();
-            batch.write(wide, 0, MemorySegment.ofArray(new byte[WorkChain.WHOLE_MAX + 1]));
+            batch.write(wide, 0, MemorySegment.ofArray(new byte[WHOLE_WRITE_BYTES + 1]));
             client.report(WorkCompletionStatus.REM_ACCESS_ERR, WorkCompletionOpcode.RDMA_WRITE, 1, () -> { });
             assertThatThrownBy(batch::execute).isInstanceOf(OutcomeUnknownException.class);
             assertThat(batch.outcome(0)).isEqualTo(Batch.Outcome.UNKNOWN);
@@ -226,7 +228,7 @@ class DoubtTest {
     void longReadThatIsRefusedHasChangedNothing() {
         Lease wide = client.session.acquireWrite(DoubtfulClient.START, ScriptedNode.MEMORY_BYTES, Duration.ofSeconds(50));
         client.report(WorkCompletionStatus.REM_ACCESS_ERR, WorkCompletionOpcode.RDMA_READ, 1, () -> { });
-        MemorySegment into = MemorySegment.ofArray(new byte[WorkChain.WHOLE_MAX + 1]);
+        MemorySegment into = MemorySegment.ofArray(new byte[WHOLE_WRITE_BYTES + 1]);
         assertThatThrownBy(() -> wide.read(0, into)).isInstanceOf(AccessDeniedException.class);
     }
 

@@ -2,6 +2,7 @@ package io.leasehold.simulation;
 
 import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.AccessRight;
+import io.leasehold.lease.Batch;
 import io.leasehold.lease.Lease;
 import io.leasehold.lease.LeaseExpiredException;
 import io.leasehold.lease.LeaseMode;
@@ -13,6 +14,7 @@ import io.leasehold.testkit.history.Specification;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 
@@ -21,6 +23,9 @@ final class LeaseScenario {
     private static final long NONE = Client.NONE;
     private static final int PAGE_BYTES = 256;
     private static final int WORDS = 2;
+    /// Several packets on the hostile fabric.
+    private static final int LONG_WRITE_BYTES = 1024;
+    private static final int OVERWRITES_MAX = 8;
     private static final double STRAY_MAX = 0.9;
 
     private final Stage stage;
@@ -34,7 +39,7 @@ final class LeaseScenario {
         for (int i = 0; i < clients; i++) {
             // A clock that is far too slow: such a client learns of the end from the device alone.
             boolean isStray = i == 0 && stage.chance().nextBoolean();
-            stage.play(isStray ? stage.client("stray", -stage.chance().nextDouble(STRAY_MAX)) : stage.client("client"), this::holdPage);
+            stage.play(isStray ? stage.client("stray", -stage.chance().nextDouble(STRAY_MAX)) : stage.client("client"), this::hold);
         }
         new Misfortunes(stage, deathsMax).happen();
         stage.awaitClients();
@@ -79,6 +84,45 @@ final class LeaseScenario {
 
     private Duration term(Client client) {
         return Duration.ofNanos(100_000 + client.chance.nextLong(5_000_000));
+    }
+
+    private void hold(Client client) {
+        if (client.chance.nextInt(4) > 0) {
+            holdPage(client);
+            return;
+        }
+        RemoteAddress own = client.session().allocate(LONG_WRITE_BYTES);
+        try (Lease lease = client.session().acquireWrite(own, LONG_WRITE_BYTES, term(client))) {
+            for (int i = 0; i < OVERWRITES_MAX; i++) {
+                readAndOverwrite(client, lease, own);
+            }
+        } finally {
+            client.session().free(own);
+        }
+    }
+
+    /// A READ does not see the WRITE behind it, and a WRITE that is reported to have had no effect has not left its first packet.
+    private void readAndOverwrite(Client client, Lease lease, RemoteAddress own) {
+        long[] words = new long[LONG_WRITE_BYTES / Long.BYTES];
+        long value = client.chance.nextLong();
+        Arrays.fill(words, value);
+        try (Batch batch = client.session().batch()) {
+            int read = batch.read(lease, 0, Long.BYTES);
+            batch.write(lease, 0, MemorySegment.ofArray(words));
+            batch.execute();
+            if (batch.data(read).get(ValueLayout.JAVA_LONG, 0) == value) {
+                throw new AssertionError(client.process + " read the later write of the same batch");
+            }
+        } catch (LeaseExpiredException | AccessDeniedException e) {
+            lease.close();
+            try (Lease again = client.session().acquireRead(own, LONG_WRITE_BYTES, Duration.ofSeconds(1))) {
+                again.read(0, MemorySegment.ofArray(words));
+            }
+            if (words[0] == value) {
+                throw new AssertionError(client.process + " was told that its write changed nothing, but it did", e);
+            }
+            throw e;
+        }
     }
 
     private void holdPage(Client client) {
