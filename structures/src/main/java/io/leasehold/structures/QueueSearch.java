@@ -1,6 +1,7 @@
 package io.leasehold.structures;
 
 import java.util.Collection;
+import java.util.List;
 import java.util.function.Predicate;
 
 /// Finds and removes elements anywhere in a queue, including those that the handle took and could not deliver. Thread-safe.
@@ -45,7 +46,7 @@ final class QueueSearch<E> {
     /// Returns whether this call removed any element; one that a consumer took first does not count.
     private boolean remove(Predicate<Stored<E>> filter, long limit) {
         long removed = 0;
-        for (E element : undelivered) {
+        for (E element : List.copyOf(undelivered)) {
             if (removed < limit && filter.test(stored(element)) && undelivered.remove(element)) {
                 removed++;
             }

@@ -146,7 +146,7 @@ final class StoredEntries<K, V> implements Iterable<MapEntry<K, V>> {
             Change<V> change = Change.replace(codec, entry.storedValue()::hasBytes, replacement.apply(entry.getValue()), lifeNanos);
             if (!run("replaceAll", key, change).hasChanged()) {
                 // Another writer came first. The driver retries from the current value until the timeout.
-                driver.run("replaceAll", key.value(), new Remapping<V>(codec, replacement::apply, null, lifeNanos).at(key));
+                driver.run("replaceAll", key.value(), new Remapping<V>(codec, value -> replacement.apply(value), null, lifeNanos).at(key));
             }
         }
     }

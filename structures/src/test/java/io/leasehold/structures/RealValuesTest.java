@@ -103,6 +103,7 @@ final class RealValuesTest {
     }
 
     @Test
+    @SuppressWarnings("CollectionIncompatibleType") // The missing equals is the point.
     void aValueThatWasReadMatchesWithoutEqualsOrACanonicalEncoding() {
         Codec<StringBuilder> trimming = Codec.of("trimming", (text, out) -> out.putString(text.toString()),
                 in -> new StringBuilder(in.getString().trim()));
