@@ -128,6 +128,7 @@ final class FakeCard extends FakeVerbs {
     }
 
     @Override
+    @SuppressWarnings("EnumOrdinal") // The ordinals are the numbers of enum ibv_wc_status.
     synchronized int postSend(long queuePair, long first, long bad) {
         int result = super.postSend(queuePair, first, bad);
         Deque<Posted> rest = new ArrayDeque<>(posted());

@@ -59,7 +59,7 @@ final class NetworkPathTest {
     @CsvSource({"127.0.0.1, '', fake1, 2", "localhost, '', fake1, 2", "127.0.0.2, '', fake0, 1", "127.0.0.1, fake0, fake0, 1"})
     void theDeviceAndPortWithTheAddressArePreferred(String host, String named, String chosen, int port) {
         FakeVerbs fake = new FakeVerbs() {
-            /// Only port 2 of the second device has 127.0.0.1.
+            // Only port 2 of the second device has 127.0.0.1.
             @Override
             public int queryGidTable(long asked, long entries, int most) {
                 int count = super.queryGidTable(asked, entries, most);
