@@ -32,5 +32,9 @@ public interface AccessPolicy {
     ///
     /// An [LeaseMode#EXCLUSIVE] lease asks for [AccessRight#WRITE] as well, whatever its rights are: it keeps others from writing.
     /// A [LeaseMode#SHARED] one holds up whoever wants the range for himself, for the node's longest term at most.
+    ///
+    /// [AccessRight#ATOMIC] on a heap asks for [AccessRight#WRITE] as well, since one atomic can remove an entry of a structure. So it
+    /// does on the named memory `catalogue/KIND/NAME`, in which a cluster keeps a name. [AccessRight#READ] alone is enough to open and
+    /// read a structure.
     boolean allows(String principal, Target target, Set<AccessRight> rights);
 }

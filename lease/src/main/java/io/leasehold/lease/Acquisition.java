@@ -2,6 +2,7 @@ package io.leasehold.lease;
 
 import io.leasehold.lease.ControlMessage.Acquire;
 import io.leasehold.lease.ControlMessage.AcquireAll;
+import io.leasehold.lease.ControlMessage.AcquireIn;
 import io.leasehold.lease.ControlMessage.Failed;
 import io.leasehold.lease.ControlMessage.Granted;
 import io.leasehold.lease.ControlMessage.GrantedAll;
@@ -10,7 +11,10 @@ import io.leasehold.lease.ControlMessage.Range;
 import io.leasehold.lease.ControlMessage.Reply;
 import io.leasehold.lease.ControlMessage.Request;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
 /// Leases that a session asks a node for with one message: as many as are alike in all but their ranges.
@@ -30,21 +34,72 @@ final class Acquisition {
         this.call = call;
     }
 
+    /// See [Session#acquireAll].
+    ///
+    /// @param allocation the id of the heap or named memory in which the node must find the ranges, if any
+    static List<Lease> all(SessionNodes nodes, List<LeaseRequest> requests, boolean wholeChunk, OptionalLong allocation) {
+        List<Acquisition> parts = new ArrayList<>();
+        Map<SessionCore, List<ControlCall>> byNode = new LinkedHashMap<>();
+        for (int from = 0; from < requests.size();) {
+            int to = alikeUntil(requests, from);
+            Acquisition part = of(nodes.at(requests.get(from).address().node()), requests.subList(from, to), wholeChunk, allocation);
+            parts.add(part);
+            byNode.computeIfAbsent(part.core, _ -> new ArrayList<>()).add(part.call);
+            from = to;
+        }
+        byNode.forEach((core, calls) -> core.control().start(calls));
+        List<Lease> leases = new ArrayList<>(requests.size());
+        RuntimeException failure = null;
+        for (Acquisition part : parts) {
+            try {
+                part.await(leases);
+            } catch (RuntimeException e) {
+                failure = failure == null ? e : failure;
+            }
+        }
+        if (failure != null) {
+            relinquishAll(leases);
+            throw failure;
+        }
+        return leases;
+    }
+
+    /// See [Session#relinquishAll].
+    static void relinquishAll(List<Lease> leases) {
+        Map<SessionCore, List<Long>> byNode = new LinkedHashMap<>();
+        for (Lease lease : List.copyOf(leases)) {
+            if (lease.leave()) {
+                byNode.computeIfAbsent(lease.session(), _ -> new ArrayList<>()).add(lease.id());
+            }
+        }
+        byNode.forEach(SessionCore::relinquish);
+    }
+
+    private static int alikeUntil(List<LeaseRequest> requests, int from) {
+        int end = Math.min(requests.size(), from + ControlCodec.GRANTS_MAX);
+        int to = from + 1;
+        while (to < end && requests.get(to).isAlike(requests.get(from))) {
+            to++;
+        }
+        return to;
+    }
+
     /// Leases that somebody waits for.
     ///
     /// @param requests alike, and at most [ControlCodec#GRANTS_MAX]
     /// @param wholeChunk whether each grows to the chunk of the heap that it lies in
-    static Acquisition of(SessionCore core, List<LeaseRequest> requests, boolean wholeChunk) {
+    private static Acquisition of(SessionCore core, List<LeaseRequest> requests, boolean wholeChunk, OptionalLong allocation) {
         core.state().requireOpen(OPERATION);
         LeaseRequest first = requests.getFirst();
         return new Acquisition(core, requests,
-                ControlCall.within(timeout(core, first), OPERATION, message(core, requests, wholeChunk), null));
+                ControlCall.within(timeout(core, first), OPERATION, message(core, requests, wholeChunk, allocation), null));
     }
 
     /// Asks for a lease without waiting for it.
     static CompletableFuture<Lease> start(SessionCore core, LeaseRequest request) {
         CompletableFuture<Lease> future = new CompletableFuture<>();
-        ControlCall call = ControlCall.within(timeout(core, request), OPERATION, message(core, List.of(request), false), (ended, end) -> {
+        Request message = message(core, List.of(request), false, OptionalLong.empty());
+        ControlCall call = ControlCall.within(timeout(core, request), OPERATION, message, (ended, end) -> {
             if (!(end instanceof Granted)) {
                 core.activity().refusals.increment();
             }
@@ -63,7 +118,7 @@ final class Acquisition {
         return future;
     }
 
-    private static Request message(SessionCore core, List<LeaseRequest> requests, boolean wholeChunk) {
+    private static Request message(SessionCore core, List<LeaseRequest> requests, boolean wholeChunk, OptionalLong allocation) {
         LeaseRequest first = requests.getFirst();
         long term = SystemClock.nanosOf(first.term());
         long life = SystemClock.nanosOf(first.maxLife());
@@ -72,31 +127,22 @@ final class Acquisition {
         long unit = Math.max(UNIT_NANOS, (counted + UNITS_MAX - 1) / UNITS_MAX);
         Acquire acquire = new Acquire(first.address().offset(), first.lengthBytes(), AccessRight.mask(first.rights()), first.mode(), unit,
                 (int) ((term + unit - 1) / unit), life, SystemClock.nanosOf(first.patience()), wholeChunk);
-        if (requests.size() == 1) {
+        if (requests.size() == 1 && allocation.isEmpty()) {
             return acquire;
         }
         List<Range> others = new ArrayList<>(requests.size() - 1);
         for (int i = 1; i < requests.size(); i++) {
             others.add(new Range(requests.get(i).address().offset(), requests.get(i).lengthBytes()));
         }
-        return new AcquireAll(acquire, others);
+        return allocation.isPresent() ? new AcquireIn(allocation.getAsLong(), acquire, others) : new AcquireAll(acquire, others);
     }
 
     private static long timeout(SessionCore core, LeaseRequest request) {
         return core.requestTimeoutNanos() + SystemClock.nanosOf(request.patience());
     }
 
-    SessionCore core() {
-        return core;
-    }
-
-    /// What has to be sent before [#await].
-    ControlCall call() {
-        return call;
-    }
-
     /// Waits for the leases, and adds them to `leases` in the order of the requests: all, or none if this throws.
-    void await(List<Lease> leases) {
+    private void await(List<Lease> leases) {
         try {
             Reply reply = core.control().refuse(call, core.control().answer(call));
             if (reply instanceof Granted granted && requests.size() == 1) {

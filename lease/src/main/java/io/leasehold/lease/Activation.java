@@ -28,6 +28,7 @@ final class Activation {
         if (!drop(session)) {
             throw new RefusedException(Reason.UNAVAILABLE, "the node's device does not take back the session's old keys yet");
         }
+        session.revokedKeys.clear();
         session.active = path;
         session.generation = generation;
         try {

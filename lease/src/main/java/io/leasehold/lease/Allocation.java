@@ -20,7 +20,7 @@ final class Allocation {
         }
 
         /// Named memory.
-        record Named(String name) implements Use {
+        record Named(long id, String name) implements Use {
         }
 
         /// The root of a heap.
@@ -31,11 +31,21 @@ final class Allocation {
         record HeapChunk(NodeHeap heap, HeapKind kind) implements Use {
         }
 
+        /// The id of the heap or named memory that this is part of; 0 for a session's memory.
+        default long allocation() {
+            return switch (this) {
+                case OfSession _ -> 0;
+                case Named(long id, String _) -> id;
+                case HeapRoot(NodeHeap heap) -> heap.id();
+                case HeapChunk(NodeHeap heap, HeapKind _) -> heap.id();
+            };
+        }
+
         /// How the policy sees it.
         default AccessPolicy.Target target() {
             return switch (this) {
                 case OfSession _ -> new AccessPolicy.Target(AccessPolicy.Kind.SESSION, "");
-                case Named(String name) -> new AccessPolicy.Target(AccessPolicy.Kind.NAMED, name);
+                case Named(long _, String name) -> new AccessPolicy.Target(AccessPolicy.Kind.NAMED, name);
                 case HeapRoot(NodeHeap heap) -> heap.target();
                 case HeapChunk(NodeHeap heap, HeapKind _) -> heap.target();
             };
@@ -96,7 +106,7 @@ final class Allocation {
 
     /// Gives named memory another name.
     void rename(String name) {
-        use = new Use.Named(name);
+        use = new Use.Named(use.allocation(), name);
     }
 
     /// Whether all of a range lies inside.

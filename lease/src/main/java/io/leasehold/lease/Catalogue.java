@@ -44,7 +44,7 @@ final class Catalogue {
     }
 
     /// What the catalogue says of a name, now.
-    record Entry(RemoteAddress address, long word) {
+    record Entry(NamedMemory memory, long word) {
         boolean isSet() {
             return word != 0;
         }
@@ -79,13 +79,13 @@ final class Catalogue {
             throw new IllegalArgumentException("the name '" + name + "' is empty, or longer than " + NAME_BYTES_MAX + " bytes");
         }
         Session part = parts.apply(NODE);
-        String own = "catalogue/" + kind + "/" + name;
-        RemoteAddress address = (create ? part.openOrCreate(own, ENTRY_BYTES) : part.open(own)).address();
-        return new Entry(address, read(part, address));
+        String own = ControlCodec.CATALOGUE_PREFIX + kind + "/" + name;
+        NamedMemory memory = create ? part.openOrCreate(own, ENTRY_BYTES) : part.open(own);
+        return new Entry(memory, read(part, memory));
     }
 
-    private static long read(Session part, RemoteAddress address) {
-        try (Lease lease = lease(part, address); Arena arena = Arena.ofConfined()) {
+    private static long read(Session part, NamedMemory memory) {
+        try (Lease lease = lease(part, memory, AccessRight.READ); Arena arena = Arena.ofConfined()) {
             MemorySegment word = arena.allocate(ValueLayout.JAVA_LONG);
             lease.read(0, word);
             return word.get(ValueLayout.JAVA_LONG, 0);
@@ -97,21 +97,35 @@ final class Catalogue {
     /// @return whether it is `word` now
     boolean swap(Entry entry, long word) {
         Session part = parts.apply(NODE);
+        long deadlineNanos = part.core().deadline();
         while (true) {
-            try (Lease lease = lease(part, entry.address)) {
+            try (Lease lease = lease(part, entry.memory, AccessRight.ATOMIC)) {
                 return lease.compareAndSwap(0, entry.word, word) == entry.word;
             } catch (OutcomeUnknownException e) {
                 // A word is never the same again, so it tells.
-                long now = read(part, entry.address);
+                long now = readInDoubt(part, entry.memory, e);
                 if (now != entry.word) {
                     return now == word;
+                }
+                if (SystemClock.NANOS.getAsLong() - deadlineNanos > 0) {
+                    throw new NodeUnavailableException("'" + entry.memory.name() + "' was not changed: the connection to node " + NODE
+                            + " kept breaking until the request timeout; try again", e);
                 }
             }
         }
     }
 
-    private static Lease lease(Session part, RemoteAddress address) {
-        return part.acquire(LeaseRequest.of(address, Long.BYTES, Set.of(AccessRight.READ, AccessRight.ATOMIC), LeaseMode.UNCHECKED,
-                TERM));
+    /// If the read fails, the swap stays in doubt, though the read itself has changed nothing.
+    private static long readInDoubt(Session part, NamedMemory memory, OutcomeUnknownException doubt) {
+        try {
+            return read(part, memory);
+        } catch (LeaseException e) {
+            doubt.addSuppressed(e);
+            throw doubt;
+        }
+    }
+
+    private static Lease lease(Session part, NamedMemory memory, AccessRight right) {
+        return part.acquire(memory, LeaseRequest.of(memory.address(), Long.BYTES, Set.of(right), LeaseMode.UNCHECKED, TERM));
     }
 }

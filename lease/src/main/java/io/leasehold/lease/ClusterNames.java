@@ -2,6 +2,7 @@ package io.leasehold.lease;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BiConsumer;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -48,7 +49,8 @@ final class ClusterNames {
     ///        claim to the name; `null` not to make it
     /// @throws NoSuchNameException if there is none and it is not to be made
     <T> T open(Kind<T> kind, String name, @Nullable Placement placement) {
-        while (true) {
+        long deadlineNanos = nodes.at(Catalogue.NODE).deadline();
+        for (int attempts = 1;; attempts++) {
             Catalogue.Entry entry = find(kind, name, placement != null);
             if (entry.isSet()) {
                 try {
@@ -63,6 +65,11 @@ final class ClusterNames {
             T made = make(kind, name, placement, entry);
             if (made != null) {
                 return made;
+            }
+            // The first attempt may have spent the time on a dead node, and the second finds what the winner has created.
+            if (attempts > 1 && SystemClock.NANOS.getAsLong() - deadlineNanos > 0) {
+                throw new LeaseConflictException("other clients kept creating and freeing " + kind.name() + " '" + name
+                        + "' until the request timeout; try again");
             }
         }
     }
@@ -83,7 +90,7 @@ final class ClusterNames {
             }
             boolean isMine = catalogue.swap(entry, word);
             if (isMine && entry.isSet()) {
-                sweep(kind, name, entry.word());
+                sweepParts(kind, name, entry.word());
             } else if (!isMine) {
                 sweep(kind, node, Catalogue.local(name, word));
             }
@@ -103,15 +110,46 @@ final class ClusterNames {
         return order;
     }
 
-    /// Has `name` mean nothing any more, and destroys what it meant.
+    /// Destroys what `name` means, and then has it mean nothing. In this order the node's policy can refuse before anything has changed,
+    /// and a client that dies in between leaves the rest to the next one that uses the name.
     ///
+    /// @param destroy destroys it at the node to which the name leads, by its name there
     /// @throws NoSuchNameException if it meant nothing
-    <T> void free(Kind<T> kind, String name) {
-        Catalogue.Entry entry;
-        do {
-            entry = find(kind, name, false);
-        } while (!catalogue.swap(entry, 0));
-        sweep(kind, name, entry.word());
+    <T> void free(Kind<T> kind, String name, BiConsumer<Session, String> destroy) {
+        Catalogue.Entry entry = find(kind, name, false);
+        boolean isDestroyed = destroyIfReachable(kind, entry.node(), Catalogue.local(name, entry.word()), destroy);
+        sweepParts(kind, name, entry.word());
+        try {
+            if (!catalogue.swap(entry, 0) && !isDestroyed) {
+                throw noSuchName(kind, name);
+            }
+        } catch (LeaseException e) {
+            if (!isDestroyed) {
+                throw e;
+            }
+            LOG.log(System.Logger.Level.DEBUG, "the catalogue keeps an entry for '" + name + "', which leads to nothing", e);
+        }
+    }
+
+    /// A name must not stay bound to a node that has died, so only the failures of a node that still responds are thrown.
+    ///
+    /// @return whether this call destroyed it
+    private boolean destroyIfReachable(Kind<?> kind, int node, String local, BiConsumer<Session, String> destroy) {
+        Session part = null;
+        try {
+            part = parts.apply(node);
+            destroy.accept(part, local);
+            return true;
+        } catch (NoSuchNameException _) {
+            // It was lost when its node restarted, or another client is freeing it.
+            return false;
+        } catch (LeaseException e) {
+            if (part == null ? !(e instanceof NodeUnavailableException) : nodes.seemsWell(node)) {
+                throw e;
+            }
+            warnNotDestroyed(kind, node, local, e);
+            return false;
+        }
     }
 
     /// Where the thing is that `name` means, and what it is called there.
@@ -137,10 +175,9 @@ final class ClusterNames {
         throw noSuchName(kind, name);
     }
 
-    /// First where the word leads: without that nobody makes another part.
-    private <T> void sweep(Kind<T> kind, String name, long word) {
+    /// Destroys the parts on other nodes, after what the word leads to: without that nobody makes another part.
+    private <T> void sweepParts(Kind<T> kind, String name, long word) {
         int first = Catalogue.node(word);
-        sweep(kind, first, Catalogue.local(name, word));
         for (int node : kind.isSpread() ? nodes.numbers() : List.<Integer>of()) {
             if (node != first) {
                 sweep(kind, node, Catalogue.local(name, word));
@@ -155,9 +192,13 @@ final class ClusterNames {
         } catch (NoSuchNameException _) {
             // It was never there, or is gone with the run of the node that had it.
         } catch (LeaseException e) {
-            LOG.log(System.Logger.Level.WARNING, kind.name() + " '" + local + "' could not be destroyed at node " + node
-                    + "; if the node lives, it stays there until the node ends", e);
+            warnNotDestroyed(kind, node, local, e);
         }
+    }
+
+    private static void warnNotDestroyed(Kind<?> kind, int node, String local, LeaseException cause) {
+        LOG.log(System.Logger.Level.WARNING, kind.name() + " '" + local + "' could not be destroyed at node " + node
+                + "; if the node lives, it stays there until the node ends", cause);
     }
 
     private static NoSuchNameException noSuchName(Kind<?> kind, String name) {

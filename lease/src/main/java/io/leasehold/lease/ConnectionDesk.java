@@ -92,7 +92,7 @@ final class ConnectionDesk {
             return;
         }
         try {
-            request.accept(connection.queuePair(), NOTHING);
+            request.accept(connection.queuePair(), Feature.encodeAll());
         } catch (RdmaException e) {
             LOG.log(Level.DEBUG, "a client gave up while its control queue pair was connected", e);
             loop.tell(() -> drop(connection));

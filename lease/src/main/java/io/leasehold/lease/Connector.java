@@ -50,6 +50,7 @@ final class Connector implements ControlLine.Source, AutoCloseable {
     // Guarded by itself, as is stopped.
     private final Set<QueuePair> connecting = new HashSet<>();
     private boolean stopped;
+    private volatile Set<Feature> features = Set.of();
 
     /// Takes all that a session needs for its life.
     ///
@@ -127,11 +128,17 @@ final class Connector implements ControlLine.Source, AutoCloseable {
     public ControlLine connect(long deadlineNanos) {
         QueuePair queuePair = create(options(controlCompletions, ControlLine.SENDS, ControlCodec.RECEIVES));
         ControlLine line = new ControlLine(queuePair, controlBuffers, lines.incrementAndGet());
-        connect(queuePair, () -> {
+        byte[] offer = connect(queuePair, () -> {
             queuePair.toInit();
             line.postReceives();
         }, new ConnectionHello(Role.CONTROL, 0, session), deadlineNanos);
+        features = Feature.decode(offer);
         return line;
+    }
+
+    /// Whether the node offered `feature` when it accepted the control queue pair.
+    boolean isOffered(Feature feature) {
+        return features.contains(feature);
     }
 
     /// Connects the data queue pair `index`; the node knows the session.
@@ -155,12 +162,13 @@ final class Connector implements ControlLine.Source, AutoCloseable {
         }
     }
 
-    private void connect(QueuePair queuePair, Runnable before, ConnectionHello hello, long deadlineNanos) {
+    private byte[] connect(QueuePair queuePair, Runnable before, ConnectionHello hello, long deadlineNanos) {
         boolean connected = false;
         try {
             before.run();
-            queuePair.connect(node, hello.encode(), left(deadlineNanos));
+            byte[] privateData = queuePair.connect(node, hello.encode(), left(deadlineNanos));
             connected = true;
+            return privateData;
         } finally {
             synchronized (connecting) {
                 connecting.remove(queuePair);

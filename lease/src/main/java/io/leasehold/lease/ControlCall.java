@@ -2,17 +2,21 @@ package io.leasehold.lease;
 
 import io.leasehold.lease.ControlMessage.Acquire;
 import io.leasehold.lease.ControlMessage.AcquireAll;
+import io.leasehold.lease.ControlMessage.AcquireIn;
 import io.leasehold.lease.ControlMessage.Allocate;
 import io.leasehold.lease.ControlMessage.AllocateExtent;
 import io.leasehold.lease.ControlMessage.Beat;
 import io.leasehold.lease.ControlMessage.DestroyHeap;
+import io.leasehold.lease.ControlMessage.DestroyHeapById;
 import io.leasehold.lease.ControlMessage.Free;
 import io.leasehold.lease.ControlMessage.FreeNamed;
 import io.leasehold.lease.ControlMessage.Hello;
+import io.leasehold.lease.ControlMessage.Identify;
 import io.leasehold.lease.ControlMessage.OpenHeap;
 import io.leasehold.lease.ControlMessage.OpenNamed;
 import io.leasehold.lease.ControlMessage.Range;
 import io.leasehold.lease.ControlMessage.RenameNamed;
+import io.leasehold.lease.ControlMessage.ReplaceNamed;
 import io.leasehold.lease.ControlMessage.Reply;
 import io.leasehold.lease.ControlMessage.Request;
 import io.leasehold.lease.ControlMessage.Retire;
@@ -81,6 +85,7 @@ final class ControlCall {
         return switch (request) {
             case Acquire acquire -> acquire.patienceNanos();
             case AcquireAll all -> all.first().patienceNanos();
+            case AcquireIn in -> in.first().patienceNanos();
             default -> 0;
         };
     }
@@ -95,6 +100,7 @@ final class ControlCall {
         return switch (request) {
             case Acquire acquire -> acquire.withPatience(left);
             case AcquireAll(Acquire first, List<Range> others) -> new AcquireAll(first.withPatience(left), others);
+            case AcquireIn in -> new AcquireIn(in.allocation(), in.first().withPatience(left), in.others());
             default -> request;
         };
     }
@@ -112,6 +118,8 @@ final class ControlCall {
     boolean isInDoubt() {
         return sent && switch (request) {
             case Allocate _, AllocateExtent _, Free _, FreeNamed _, RenameNamed _, Retire _, DestroyHeap _ -> true;
+            case ReplaceNamed _, DestroyHeapById _ -> true;
+            case Identify(OpenNamed open) -> open.create();
             case OpenNamed open -> open.create();
             case OpenHeap open -> open.create();
             default -> false;

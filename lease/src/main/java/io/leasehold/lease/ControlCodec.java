@@ -2,6 +2,7 @@ package io.leasehold.lease;
 
 import io.leasehold.lease.ControlMessage.Acquire;
 import io.leasehold.lease.ControlMessage.AcquireAll;
+import io.leasehold.lease.ControlMessage.AcquireIn;
 import io.leasehold.lease.ControlMessage.Activate;
 import io.leasehold.lease.ControlMessage.Allocate;
 import io.leasehold.lease.ControlMessage.AllocateExtent;
@@ -9,6 +10,7 @@ import io.leasehold.lease.ControlMessage.Allocated;
 import io.leasehold.lease.ControlMessage.Beat;
 import io.leasehold.lease.ControlMessage.BeatReply;
 import io.leasehold.lease.ControlMessage.DestroyHeap;
+import io.leasehold.lease.ControlMessage.DestroyHeapById;
 import io.leasehold.lease.ControlMessage.Done;
 import io.leasehold.lease.ControlMessage.Failed;
 import io.leasehold.lease.ControlMessage.Free;
@@ -18,6 +20,8 @@ import io.leasehold.lease.ControlMessage.Granted;
 import io.leasehold.lease.ControlMessage.GrantedAll;
 import io.leasehold.lease.ControlMessage.Heap;
 import io.leasehold.lease.ControlMessage.Hello;
+import io.leasehold.lease.ControlMessage.Identified;
+import io.leasehold.lease.ControlMessage.Identify;
 import io.leasehold.lease.ControlMessage.Keys;
 import io.leasehold.lease.ControlMessage.LeaseKey;
 import io.leasehold.lease.ControlMessage.MoreKeys;
@@ -27,10 +31,11 @@ import io.leasehold.lease.ControlMessage.OpenNamed;
 import io.leasehold.lease.ControlMessage.OtherGrant;
 import io.leasehold.lease.ControlMessage.Range;
 import io.leasehold.lease.ControlMessage.Reason;
-import io.leasehold.lease.ControlMessage.Report;
-import io.leasehold.lease.ControlMessage.Reported;
 import io.leasehold.lease.ControlMessage.Relinquish;
 import io.leasehold.lease.ControlMessage.RenameNamed;
+import io.leasehold.lease.ControlMessage.ReplaceNamed;
+import io.leasehold.lease.ControlMessage.Report;
+import io.leasehold.lease.ControlMessage.Reported;
 import io.leasehold.lease.ControlMessage.Retire;
 import io.leasehold.lease.ControlMessage.Unprotect;
 import io.leasehold.lease.ControlMessage.Unprotected;
@@ -68,13 +73,19 @@ import java.util.UUID;
 /// | 10 | FreeNamed | 138 | Failed |
 /// | 11 | OpenHeap | 139 | Reported |
 /// | 12 | AllocateExtent | 140 | GrantedAll |
-/// | 13 | Retire | | |
+/// | 13 | Retire | 141 | Identified |
 /// | 14 | DestroyHeap | | |
 /// | 15 | Unprotect | | |
 /// | 16 | Goodbye | | |
 /// | 17 | RenameNamed | | |
 /// | 18 | Report | | |
 /// | 19 | AcquireAll | | |
+/// | 20 | AcquireIn | | |
+/// | 21 | Identify | | |
+/// | 22 | ReplaceNamed | | |
+/// | 23 | DestroyHeapById | | |
+///
+/// A node drops the connection at an unknown opcode, so a client sends requests from 20 on only if the node offers their [Feature].
 final class ControlCodec {
     /// Longest message; the size of every send and receive buffer of a control queue pair.
     static final int MESSAGE_BYTES = 4096;
@@ -95,6 +106,8 @@ final class ControlCodec {
     static final int RANGES_MAX = 250;
     /// Longest name or principal, in bytes of UTF-8.
     static final int NAME_BYTES_MAX = 255;
+    /// How the names of a cluster's catalogue entries begin. A node guards them as it guards heaps.
+    static final String CATALOGUE_PREFIX = "catalogue/";
     /// Longest detail of a failure, in bytes of UTF-8.
     static final int DETAIL_BYTES_MAX = 1024;
 
@@ -178,6 +191,10 @@ final class ControlCodec {
             case RenameNamed _ -> Opcode.RENAME_NAMED;
             case Report _ -> Opcode.REPORT;
             case AcquireAll _ -> Opcode.ACQUIRE_ALL;
+            case AcquireIn _ -> Opcode.ACQUIRE_IN;
+            case Identify _ -> Opcode.IDENTIFY;
+            case ReplaceNamed _ -> Opcode.REPLACE_NAMED;
+            case DestroyHeapById _ -> Opcode.DESTROY_HEAP_BY_ID;
             case Welcome _ -> Opcode.WELCOME;
             case Keys _ -> Opcode.KEYS;
             case Granted _ -> Opcode.GRANTED;
@@ -190,6 +207,7 @@ final class ControlCodec {
             case Failed _ -> Opcode.FAILED;
             case Reported _ -> Opcode.REPORTED;
             case GrantedAll _ -> Opcode.GRANTED_ALL;
+            case Identified _ -> Opcode.IDENTIFIED;
         };
     }
 
@@ -224,6 +242,14 @@ final class ControlCodec {
             case Goodbye() -> { }
             case RenameNamed(String from, String name) -> writer.text(from, NAME_BYTES_MAX).text(name, NAME_BYTES_MAX);
             case Report() -> { }
+            case AcquireIn(long allocation, Acquire first, List<Range> others) ->
+                writeRequest(new AcquireAll(first, others), writer.u64(allocation));
+            case Identify(OpenNamed open) -> writeRequest(open, writer);
+            case ReplaceNamed(RenameNamed rename, long lease) -> {
+                writeRequest(rename, writer);
+                writer.u64(lease);
+            }
+            case DestroyHeapById(long heap) -> writer.u64(heap);
         }
     }
 
@@ -273,6 +299,7 @@ final class ControlCodec {
             case Unprotected(int key) -> writer.u32(key);
             case Failed(Reason reason, String detail) -> writer.u8(reason.ordinal()).text(detail, DETAIL_BYTES_MAX);
             case Reported(NodeReport report) -> writeReport(report, writer);
+            case Identified(long allocation, Named named) -> writeReply(named, writer.u64(allocation));
         }
     }
 
@@ -325,6 +352,10 @@ final class ControlCodec {
             case Opcode.GOODBYE -> new Goodbye();
             case Opcode.RENAME_NAMED -> new RenameNamed(in.text(NAME_BYTES_MAX), in.text(NAME_BYTES_MAX));
             case Opcode.REPORT -> new Report();
+            case Opcode.ACQUIRE_IN -> new AcquireIn(in.u64(), readAcquire(in), readRanges(GRANTS_MAX - 1, in));
+            case Opcode.IDENTIFY -> new Identify((OpenNamed) readRequest(Opcode.OPEN_NAMED, in));
+            case Opcode.REPLACE_NAMED -> new ReplaceNamed((RenameNamed) readRequest(Opcode.RENAME_NAMED, in), in.u64());
+            case Opcode.DESTROY_HEAP_BY_ID -> new DestroyHeapById(in.u64());
             default -> throw new MalformedMessageException("unknown opcode " + opcode);
         };
     }
@@ -382,6 +413,7 @@ final class ControlCodec {
             case Opcode.UNPROTECTED -> new Unprotected(in.u32());
             case Opcode.FAILED -> new Failed(in.oneOf(Reason.values()), in.text(DETAIL_BYTES_MAX));
             case Opcode.REPORTED -> new Reported(readReport(in));
+            case Opcode.IDENTIFIED -> new Identified(in.u64(), (Named) readReply(Opcode.NAMED, in));
             default -> throw new MalformedMessageException("unknown opcode " + opcode);
         };
     }
@@ -407,6 +439,10 @@ final class ControlCodec {
         static final int RENAME_NAMED = 17;
         static final int REPORT = 18;
         static final int ACQUIRE_ALL = 19;
+        static final int ACQUIRE_IN = 20;
+        static final int IDENTIFY = 21;
+        static final int REPLACE_NAMED = 22;
+        static final int DESTROY_HEAP_BY_ID = 23;
 
         static final int FIRST_REPLY = 128;
         static final int WELCOME = 129;
@@ -421,6 +457,7 @@ final class ControlCodec {
         static final int FAILED = 138;
         static final int REPORTED = 139;
         static final int GRANTED_ALL = 140;
+        static final int IDENTIFIED = 141;
 
         private Opcode() {
         }

@@ -53,6 +53,11 @@ sealed interface ControlMessage {
         Acquire withPatience(long nanos) {
             return new Acquire(offset, lengthBytes, access, mode, unitNanos, units, maxLifeNanos, nanos, wholeChunk);
         }
+
+        /// The same with other access bits.
+        Acquire withAccess(int bits) {
+            return new Acquire(offset, lengthBytes, bits, mode, unitNanos, units, maxLifeNanos, patienceNanos, wholeChunk);
+        }
     }
 
     /// A lease: `key` opens its range on the active data queue pair of `generation`. It ends at `beginNanos + units × unitNanos`
@@ -64,6 +69,11 @@ sealed interface ControlMessage {
     /// Asks for leases on several ranges that are alike in all else: what `first` says, and the same on each of `others`. All are granted,
     /// or none.
     record AcquireAll(Acquire first, List<Range> others) implements Request {
+    }
+
+    /// Asks for leases that must all lie in the heap or named memory with the id `allocation`. One run of a node never uses an id twice,
+    /// and [Hello] binds the session to that run. Needs [Feature#IDENTITY].
+    record AcquireIn(long allocation, Acquire first, List<Range> others) implements Request {
     }
 
     /// Leases on several ranges, in the order of the request. What is not said of the others is as with the first: their units, their
@@ -111,12 +121,24 @@ sealed interface ControlMessage {
     record Named(long offset, long lengthBytes, boolean created) implements Reply {
     }
 
+    /// As `open`, and asks for the memory's id too. Needs [Feature#IDENTITY].
+    record Identify(OpenNamed open) implements Request {
+    }
+
+    /// Response to [Identify].
+    record Identified(long allocation, Named named) implements Reply {
+    }
+
     /// Frees named memory, after ending all leases on it.
     record FreeNamed(String name) implements Request {
     }
 
     /// Has `name` mean the named memory that `from` means now; what it meant before is freed, after ending all leases on it.
     record RenameNamed(String from, String name) implements Request {
+    }
+
+    /// As `rename`, provided that the session still holds `lease` on the memory that is replaced. Needs [Feature#IDENTITY].
+    record ReplaceNamed(RenameNamed rename, long lease) implements Request {
     }
 
     /// Opens a heap, and with `create` makes one, whose root has `rootBytes` zeroed bytes.
@@ -141,6 +163,10 @@ sealed interface ControlMessage {
 
     /// Frees a heap and all that is in it, after ending all leases on it.
     record DestroyHeap(String name) implements Request {
+    }
+
+    /// As [DestroyHeap], for the heap with this id and no later one of its name. Needs [Feature#IDENTITY].
+    record DestroyHeapById(long heap) implements Request {
     }
 
     /// Asks for one key to all memory; see [NodeOptions#unprotected()].

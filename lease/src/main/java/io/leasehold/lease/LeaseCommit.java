@@ -178,6 +178,9 @@ final class LeaseCommit {
     private void changeKeys(List<Move> ends, List<Move> begins) {
         for (Move move : ends) {
             if (!move.survived && move.lease.opening != null) {
+                if (move.lease.isRevoked && !move.lease.session.ended && move.lease.opening.isOpen()) {
+                    move.lease.session.revokedKeys.add(move.lease.opening.key(), move.lease.deadlineNanos(move.lease.units));
+                }
                 move.lease.opening.close();
             }
         }

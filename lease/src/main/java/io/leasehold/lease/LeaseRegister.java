@@ -245,6 +245,7 @@ final class LeaseRegister {
         for (long id : ids) {
             NodeLease lease = leases.get(id);
             if (lease != null) {
+                lease.isRevoked = true;
                 end(lease, () -> { });
             }
         }

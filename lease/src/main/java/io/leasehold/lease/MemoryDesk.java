@@ -6,21 +6,24 @@ import io.leasehold.lease.ControlMessage.Allocate;
 import io.leasehold.lease.ControlMessage.AllocateExtent;
 import io.leasehold.lease.ControlMessage.Allocated;
 import io.leasehold.lease.ControlMessage.DestroyHeap;
+import io.leasehold.lease.ControlMessage.DestroyHeapById;
 import io.leasehold.lease.ControlMessage.Done;
 import io.leasehold.lease.ControlMessage.Free;
 import io.leasehold.lease.ControlMessage.FreeNamed;
 import io.leasehold.lease.ControlMessage.Heap;
+import io.leasehold.lease.ControlMessage.Identified;
+import io.leasehold.lease.ControlMessage.Identify;
 import io.leasehold.lease.ControlMessage.Named;
 import io.leasehold.lease.ControlMessage.OpenHeap;
 import io.leasehold.lease.ControlMessage.OpenNamed;
 import io.leasehold.lease.ControlMessage.Range;
 import io.leasehold.lease.ControlMessage.Reason;
 import io.leasehold.lease.ControlMessage.RenameNamed;
+import io.leasehold.lease.ControlMessage.ReplaceNamed;
 import io.leasehold.lease.ControlMessage.Reply;
 import io.leasehold.lease.ControlMessage.Request;
 import io.leasehold.lease.ControlMessage.Retire;
 import io.leasehold.lease.FreeRanges.Span;
-import io.leasehold.rdma.AccessFlag;
 import java.lang.System.Logger.Level;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -30,6 +33,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -59,16 +63,19 @@ final class MemoryDesk {
     private final NodeOptions options;
     private final LongSupplier clock;
     private final NodeMemory memory;
+    private final Permissions permissions;
     private final long leaseBytesMax;
     private final Consumer<Allocation> evict;
     private final Consumer<Collection<Long>> letExpire;
     private final Map<String, Allocation> named = new HashMap<>();
+    private final Set<Long> namedIds = new HashSet<>();
     private final Map<String, NodeHeap> heapsByName = new HashMap<>();
     private final Map<Long, NodeHeap> heaps = new HashMap<>();
     private final ArrayDeque<NodeHeap> reclaimable = new ArrayDeque<>();
     // What is to be freed when the device has taken back the keys of its last leases.
     private final Set<Allocation> condemned = new HashSet<>();
-    private long lastHeap;
+    // Heaps and named memory draw their ids from one sequence.
+    private long lastId;
 
     /// @param leaseBytesMax the longest range that a lease can cover: that a window can be bound to, if there are windows
     /// @param evict ends all leases on memory, and refuses the requests for it, before it is freed
@@ -78,6 +85,7 @@ final class MemoryDesk {
         this.options = options;
         clock = options.clock();
         this.memory = memory;
+        permissions = new Permissions(options.policy());
         this.leaseBytesMax = leaseBytesMax;
         this.evict = evict;
         this.letExpire = letExpire;
@@ -94,19 +102,38 @@ final class MemoryDesk {
     // ---- what a lease may cover
 
     /// What a request for leases on the range of `acquire` and on `others` is about, if the session may lease all of it so.
-    List<LeaseDemand.Wanted> wanted(NodeSession session, Acquire acquire, List<Range> others) throws RefusedException {
+    ///
+    /// @param allocation the id of the heap or named memory that must hold the ranges, if the request names one
+    List<LeaseDemand.Wanted> wanted(NodeSession session, OptionalLong allocation, Acquire acquire, List<Range> others)
+            throws RefusedException {
         List<LeaseDemand.Wanted> wanted = new ArrayList<>(1 + others.size());
         Allocation space = null;
+        Acquire allowed = acquire;
         for (int i = -1; i < others.size(); i++) {
             long offset = i < 0 ? acquire.offset() : others.get(i).offset();
             long lengthBytes = i < 0 ? acquire.lengthBytes() : others.get(i).lengthBytes();
             checkForm(acquire, offset, lengthBytes);
             if (space == null || !space.covers(offset, lengthBytes)) {
+                if (allocation.isPresent()) {
+                    checkIdentity(allocation.getAsLong(), offset);
+                }
                 space = spaceOf(session, acquire, offset, lengthBytes);
+                allowed = allocation.isPresent() ? acquire : permissions.narrowForOldReader(session, space.use().target(), acquire);
+                permissions.checkMayLease(session, space.use().target(), allowed);
             }
-            wanted.add(new LeaseDemand.Wanted(space, termsOf(acquire, space, offset, lengthBytes)));
+            wanted.add(new LeaseDemand.Wanted(space, termsOf(allowed, space, offset, lengthBytes)));
         }
         return wanted;
+    }
+
+    private void checkIdentity(long allocation, long offset) throws RefusedException {
+        if (!heaps.containsKey(allocation) && !namedIds.contains(allocation)) {
+            throw new RefusedException(Reason.NO_SUCH_NAME, "allocation " + allocation + " does not exist any more");
+        }
+        Allocation space = memory.at(offset);
+        if (space == null || space.use().allocation() != allocation) {
+            throw new RefusedException(Reason.OUT_OF_BOUNDS, "offset " + offset + " lies outside allocation " + allocation);
+        }
     }
 
     private Allocation spaceOf(NodeSession session, Acquire acquire, long offset, long lengthBytes) throws RefusedException {
@@ -117,7 +144,6 @@ final class MemoryDesk {
                     + " bytes lies in no allocation that the session may use");
         }
         checkHeapRule(space, acquire);
-        checkPolicy(session, space.use().target(), rightsFor(acquire));
         return space;
     }
 
@@ -170,44 +196,10 @@ final class MemoryDesk {
         }
     }
 
-    /// What the policy is asked about. Who excludes others keeps them from writing, and must be allowed to write for that.
-    private static Set<AccessRight> rightsFor(Acquire acquire) {
-        Set<AccessRight> rights = EnumSet.noneOf(AccessRight.class);
-        for (AccessRight right : AccessRight.values()) {
-            if (right.in(acquire.access()) || right == AccessRight.WRITE && acquire.mode() == LeaseMode.EXCLUSIVE) {
-                rights.add(right);
-            }
-        }
-        return rights;
-    }
-
-    private void checkPolicy(NodeSession session, AccessPolicy.Target target, Set<AccessRight> rights) throws RefusedException {
-        boolean allowed;
-        try {
-            allowed = options.policy().allows(session.principal, target, Set.copyOf(rights));
-        } catch (RuntimeException | Error e) {
-            // Whatever a client makes another's code do, by its choice of names, concerns that client alone.
-            LOG.log(Level.WARNING, "the access policy failed; the request is refused", e);
-            allowed = false;
-        }
-        if (!allowed) {
-            throw new RefusedException(Reason.NOT_PERMITTED, "the node's policy does not allow '" + session.principal + "' "
-                    + rights + " on " + target.kind() + " '" + target.name() + "'");
-        }
-    }
-
-    private void checkMayChange(NodeSession session, AccessPolicy.Kind kind, String name) throws RefusedException {
-        checkPolicy(session, new AccessPolicy.Target(kind, name), Set.of(AccessRight.WRITE));
-    }
-
-    private void checkMayOpen(NodeSession session, AccessPolicy.Kind kind, String name) throws RefusedException {
-        checkPolicy(session, new AccessPolicy.Target(kind, name), Set.of(AccessRight.READ));
-    }
-
     // ---- memory of a session
 
     Reply allocate(NodeSession session, Allocate request) throws RefusedException {
-        checkMayChange(session, AccessPolicy.Kind.SESSION, "");
+        permissions.checkMayChange(session, AccessPolicy.Kind.SESSION, "");
         if (session.memory.size() == NodeSession.ALLOCATIONS_MAX) {
             throw new RefusedException(Reason.OUT_OF_MEMORY, "the session has " + NodeSession.ALLOCATIONS_MAX
                     + " allocations; allocate larger ones and divide them");
@@ -235,10 +227,15 @@ final class MemoryDesk {
 
     // ---- named memory
 
-    Reply openNamed(NodeSession session, OpenNamed request) throws RefusedException {
+    Reply identify(NodeSession session, OpenNamed request) throws RefusedException {
+        Named opened = openNamed(session, request);
+        return new Identified(named.get(request.name()).use().allocation(), opened);
+    }
+
+    Named openNamed(NodeSession session, OpenNamed request) throws RefusedException {
         Allocation space = named.get(request.name());
         if (space != null) {
-            checkMayOpen(session, AccessPolicy.Kind.NAMED, request.name());
+            permissions.checkMayOpen(session, AccessPolicy.Kind.NAMED, request.name());
             if (request.bytes() != 0 && request.bytes() != space.lengthBytes()) {
                 throw new RefusedException(Reason.NO_SUCH_NAME, "named memory '" + request.name() + "' has "
                         + space.lengthBytes() + " bytes, not " + request.bytes());
@@ -246,8 +243,9 @@ final class MemoryDesk {
             return new Named(space.offset(), space.lengthBytes(), false);
         }
         checkName(request.name(), request.create(), named, "named memory");
-        checkMayChange(session, AccessPolicy.Kind.NAMED, request.name());
-        space = take(request.bytes(), new Use.Named(request.name()));
+        permissions.checkMayChange(session, AccessPolicy.Kind.NAMED, request.name());
+        space = take(request.bytes(), new Use.Named(++lastId, request.name()));
+        namedIds.add(lastId);
         named.put(request.name(), space);
         return new Named(space.offset(), space.lengthBytes(), true);
     }
@@ -257,10 +255,20 @@ final class MemoryDesk {
         if (space == null) {
             throw noSuchName("named memory", request.name());
         }
-        checkMayChange(session, AccessPolicy.Kind.NAMED, request.name());
+        permissions.checkMayChange(session, AccessPolicy.Kind.NAMED, request.name());
         named.remove(request.name());
         release(space);
         return new Done();
+    }
+
+    /// The lease proves that the name still means the memory that the client copied, and that no other holder has changed it since.
+    Reply replaceNamed(NodeSession session, ReplaceNamed request) throws RefusedException {
+        NodeLease lease = session.leases.get(request.lease());
+        if (lease == null || lease.space != named.get(request.rename().name())) {
+            throw new RefusedException(Reason.CONFLICT, "the lease on named memory '" + request.rename().name()
+                    + "' ended before the copy could replace it");
+        }
+        return renameNamed(session, request.rename());
     }
 
     Reply renameNamed(NodeSession session, RenameNamed request) throws RefusedException {
@@ -268,8 +276,8 @@ final class MemoryDesk {
         if (space == null) {
             throw noSuchName("named memory", request.from());
         }
-        checkMayChange(session, AccessPolicy.Kind.NAMED, request.from());
-        checkMayChange(session, AccessPolicy.Kind.NAMED, request.name());
+        permissions.checkMayChange(session, AccessPolicy.Kind.NAMED, request.from());
+        permissions.checkMayChange(session, AccessPolicy.Kind.NAMED, request.name());
         if (request.name().isEmpty()) {
             throw bad("the name of named memory is empty");
         }
@@ -316,6 +324,7 @@ final class MemoryDesk {
     }
 
     private void release(Allocation space) {
+        namedIds.remove(space.use().allocation());
         evict.accept(space);
         free(space);
     }
@@ -334,7 +343,7 @@ final class MemoryDesk {
     Reply openHeap(NodeSession session, OpenHeap request) throws RefusedException {
         NodeHeap heap = heapsByName.get(request.name());
         if (heap != null) {
-            checkMayOpen(session, AccessPolicy.Kind.HEAP, request.name());
+            permissions.checkMayOpen(session, AccessPolicy.Kind.HEAP, request.name());
             if (request.rootBytes() > heap.root().lengthBytes()) {
                 throw new RefusedException(Reason.NO_SUCH_NAME, "the root of heap '" + request.name() + "' has "
                         + heap.root().lengthBytes() + " bytes, less than " + request.rootBytes());
@@ -342,11 +351,11 @@ final class MemoryDesk {
             return new Heap(heap.id(), heap.root().offset(), heap.root().lengthBytes(), false);
         }
         checkName(request.name(), request.create(), heapsByName, "heap");
-        checkMayChange(session, AccessPolicy.Kind.HEAP, request.name());
+        permissions.checkMayChange(session, AccessPolicy.Kind.HEAP, request.name());
         if (request.rootBytes() < 1) {
             throw bad("a root of " + request.rootBytes() + " bytes was asked for");
         }
-        heap = NodeHeap.create(++lastHeap, request.name(), request.rootBytes(), memory);
+        heap = NodeHeap.create(++lastId, request.name(), request.rootBytes(), memory);
         if (heap == null) {
             throw outOfMemory(request.rootBytes(), 0);
         }
@@ -383,8 +392,16 @@ final class MemoryDesk {
         if (heap == null) {
             throw noSuchName("heap", request.name());
         }
-        checkMayChange(session, AccessPolicy.Kind.HEAP, request.name());
-        heapsByName.remove(request.name());
+        permissions.checkMayChange(session, AccessPolicy.Kind.HEAP, request.name());
+        return destroy(heap);
+    }
+
+    Reply destroyHeap(NodeSession session, DestroyHeapById request) throws RefusedException {
+        return destroy(heap(session, request.heap()));
+    }
+
+    private Reply destroy(NodeHeap heap) {
+        heapsByName.remove(heap.name());
         heaps.remove(heap.id());
         List.copyOf(heap.spaces()).forEach(evict);
         reclaimable.remove(heap);
@@ -397,7 +414,7 @@ final class MemoryDesk {
         if (heap == null) {
             throw new RefusedException(Reason.NO_SUCH_NAME, "there is no heap " + id + ", or it was destroyed");
         }
-        checkMayChange(session, AccessPolicy.Kind.HEAP, heap.name());
+        permissions.checkMayChange(session, AccessPolicy.Kind.HEAP, heap.name());
         return heap;
     }
 
@@ -415,19 +432,10 @@ final class MemoryDesk {
         long tolerated = memory.bytes() / TOLERATED_PART;
         Set<Long> leases = heap.lacks(kind, minBytes) ? heap.leasesWaitedFor(kind, memory.bytes() / NEEDED_PART, Long.MAX_VALUE)
                 : heap.leasesWaitedFor(kind, tolerated, tolerated * 3 / 4);
-        if (!leases.isEmpty() && mayChange(session, heap)) {
+        if (!leases.isEmpty() && permissions.mayChange(session, heap.target())) {
             LOG.log(Level.DEBUG, "heap {0}: {1} bytes wait for leases, which are not extended any more", heap.name(),
                     heap.quarantinedBytes());
             letExpire.accept(leases);
-        }
-    }
-
-    private boolean mayChange(NodeSession session, NodeHeap heap) {
-        try {
-            checkMayChange(session, AccessPolicy.Kind.HEAP, heap.name());
-            return true;
-        } catch (RefusedException _) {
-            return false;
         }
     }
 
@@ -467,6 +475,7 @@ final class MemoryDesk {
         return switch (request) {
             case Allocate(long bytes) -> memory.mustWaitFor(bytes);
             case OpenNamed open -> open.create() && !named.containsKey(open.name()) && memory.mustWaitFor(open.bytes());
+            case Identify(OpenNamed open) -> mustWait(open);
             case OpenHeap open -> open.create() && !heapsByName.containsKey(open.name()) && memory.mustWaitFor(open.rootBytes());
             case AllocateExtent(long id, HeapKind kind, long minBytes, long _) -> {
                 NodeHeap heap = heaps.get(id);

@@ -44,6 +44,8 @@ final class NodeLease {
     long endNanos;
     /// Whether it ends even if the client has extended it.
     boolean forced;
+    /// Whether the node ends it without its holder knowing.
+    boolean isRevoked;
     /// Whether its deadline cannot move any more: the node has closed its word.
     boolean isFinal;
 

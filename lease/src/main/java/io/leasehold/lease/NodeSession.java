@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /// What a node knows of a session. Touched by the control thread alone.
@@ -34,6 +35,7 @@ final class NodeSession {
     /// Its session-bound memory, by offset.
     final Map<Long, Allocation> memory = new HashMap<>();
     final Timer<Runnable> term;
+    final RevokedKeys revokedKeys;
 
     /// Its data queue pairs by index.
     final @Nullable DataPath[] paths = new DataPath[PATHS_MAX];
@@ -65,11 +67,12 @@ final class NodeSession {
     record AskedActivation(long requestId, Activate request) {
     }
 
-    NodeSession(UUID id, String principal, WordRow row, long nowNanos, Consumer<NodeSession> termOver) {
+    NodeSession(UUID id, String principal, WordRow row, LongSupplier clock, Consumer<NodeSession> termOver) {
         this.id = id;
         this.principal = principal;
         this.row = row;
-        connecting = new Pace(PATH_INTERVAL_NANOS, PATHS_MAX, nowNanos);
+        connecting = new Pace(PATH_INTERVAL_NANOS, PATHS_MAX, clock.getAsLong());
+        revokedKeys = new RevokedKeys(clock);
         term = new Timer<>(() -> termOver.accept(this));
     }
 

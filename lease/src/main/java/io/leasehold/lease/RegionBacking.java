@@ -38,12 +38,14 @@ final class RegionBacking implements Backing {
     /// What a session has to itself.
     private static final class Ground {
         private final DataDomain domain;
+        private final RevokedKeys revoked;
         // The keys that died last, oldest first.
         private final ArrayDeque<Integer> spentKeys = new ArrayDeque<>();
         private @Nullable Registration allMemory;
 
-        private Ground(DataDomain domain) {
+        private Ground(DataDomain domain, RevokedKeys revoked) {
             this.domain = domain;
+            this.revoked = revoked;
         }
 
         void spend(int key) {
@@ -102,12 +104,12 @@ final class RegionBacking implements Backing {
         /// A region with a spent key is kept until there is a better one, so that the device must give another key.
         private void register() {
             do {
-                if (regions.size() > SPENT_KEYS_MAX) {
+                if (regions.size() > SPENT_KEYS_MAX + ground.revoked.size()) {
                     throw new RdmaException(RdmaError.INVALID_STATE, "the device gives the keys of regions that are gone to "
                             + regions.size() + " new ones in a row");
                 }
                 regions.add(ground.domain.make(domain -> domain.register(range, access)));
-            } while (ground.spentKeys.contains(key()));
+            } while (ground.spentKeys.contains(key()) || ground.revoked.contains(key()));
         }
 
         @Override
@@ -159,7 +161,7 @@ final class RegionBacking implements Backing {
 
     @Override
     public void enter(NodeSession session) {
-        grounds.put(session, new Ground(new DataDomain(device.allocateProtectionDomain())));
+        grounds.put(session, new Ground(new DataDomain(device.allocateProtectionDomain()), session.revokedKeys));
     }
 
     @Override

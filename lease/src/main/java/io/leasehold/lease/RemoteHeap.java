@@ -4,7 +4,6 @@ import io.leasehold.lease.ControlMessage.AllocateExtent;
 import io.leasehold.lease.ControlMessage.Allocated;
 import io.leasehold.lease.ControlMessage.Done;
 import io.leasehold.lease.ControlMessage.Failed;
-import io.leasehold.lease.ControlMessage.Heap;
 import io.leasehold.lease.ControlMessage.Range;
 import io.leasehold.lease.ControlMessage.Retire;
 import java.time.Duration;
@@ -12,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 
 /// A named, growing piece of a node's memory in which one shared structure lives: a fixed root, and extents that sessions cut
@@ -22,21 +22,44 @@ import java.util.stream.Stream;
 /// lease that was granted before and overlaps it has ended. Where the heap needs that memory sooner, leases on [HeapKind#DATA]
 /// chunks that are [LeaseMode#UNCHECKED] end at their next deadline, whatever their longest life.
 ///
+/// A handle means one heap. After that is destroyed every request throws [NoSuchNameException], whatever has its name or its addresses.
+///
 /// Thread-safe; one control round trip a call.
 public final class RemoteHeap {
     /// Most ranges that are retired with one control message.
     public static final int RETIRED_MAX = ControlCodec.RANGES_MAX;
 
-    private final Session session;
     private final SessionCore core;
     private final String name;
-    private final Heap heap;
+    private final Identity identity;
+    private final boolean created;
+    /// Shared with the handles of its parts, which are destroyed with it.
+    private final AtomicBoolean isDestroyed;
 
-    RemoteHeap(Session session, SessionCore core, String name, Heap heap) {
-        this.session = session;
+    RemoteHeap(SessionCore core, Identity identity, boolean created) {
+        this(core, identity, created, new AtomicBoolean());
+    }
+
+    private RemoteHeap(SessionCore core, Identity identity, boolean created, AtomicBoolean isDestroyed) {
+        this.isDestroyed = isDestroyed;
         this.core = core;
-        this.name = name;
-        this.heap = heap;
+        this.identity = identity;
+        this.created = created;
+        name = identity.name();
+    }
+
+    Identity identity() {
+        return identity;
+    }
+
+    /// Fails if an earlier request of this handle found the heap destroyed; it does not ask the node. For callers that serve reads from a
+    /// cache.
+    ///
+    /// @throws NoSuchNameException if so
+    public void requireNotDestroyed() {
+        if (isDestroyed.get()) {
+            throw identity.gone(null);
+        }
     }
 
     /// The heap's name at the node.
@@ -46,17 +69,17 @@ public final class RemoteHeap {
 
     /// Whether this call created the heap.
     public boolean created() {
-        return heap.created();
+        return created;
     }
 
     /// The first byte of the root, which was zeroed when the heap was created.
     public RemoteAddress root() {
-        return Session.address(core, heap.rootOffset());
+        return identity.extent().address();
     }
 
     /// The length of the root in bytes.
     public long rootBytes() {
-        return heap.rootBytes();
+        return identity.extent().lengthBytes();
     }
 
     /// The part of this heap at another node of the cluster, which is made if there is none, with a zeroed root of its own.
@@ -64,7 +87,21 @@ public final class RemoteHeap {
     /// @param part the session's part at that node
     /// @throws NodeUnavailableException if the node cannot be reached
     public RemoteHeap part(Session part, long partRootBytes) {
-        return part.openHeap(name, partRootBytes);
+        RemoteHeap opened = part.openHeap(name, partRootBytes);
+        try {
+            core.names().requireExists(identity);
+            return new RemoteHeap(opened.core, opened.identity, opened.created, isDestroyed);
+        } catch (NoSuchNameException e) {
+            // The destroyer may have passed that node already, and then no other client would ever free the new part.
+            try {
+                if (opened.created) {
+                    opened.core.names().destroyHeap(opened.identity);
+                }
+            } catch (LeaseException cleanUp) {
+                e.addSuppressed(cleanUp);
+            }
+            throw e;
+        }
     }
 
     /// Takes an extent of at least `minBytes`, and of `preferredBytes` if there is one. Its content is undefined.
@@ -81,7 +118,7 @@ public final class RemoteHeap {
     public List<Extent> allocate(HeapKind kind, long minBytes, long preferredBytes, int count) {
         String operation = "allocate in heap " + name;
         core.state().requireOpen(operation);
-        List<ControlCall> calls = Stream.generate(() -> new ControlCall(operation, new AllocateExtent(heap.heap(), kind, minBytes,
+        List<ControlCall> calls = Stream.generate(() -> new ControlCall(operation, new AllocateExtent(identity.id(), kind, minBytes,
                 preferredBytes), core.deadline(), null)).limit(count).toList();
         core.control().start(calls);
         List<Extent> extents = new ArrayList<>(count);
@@ -90,6 +127,9 @@ public final class RemoteHeap {
             try {
                 Allocated reply = core.expect(call, Allocated.class);
                 extents.add(new Extent(Session.address(core, reply.offset()), reply.lengthBytes()));
+            } catch (NoSuchNameException e) {
+                isDestroyed.set(true);
+                throw identity.gone(e);
             } catch (LeaseException e) {
                 failure = failure == null ? e : failure;
             }
@@ -110,7 +150,7 @@ public final class RemoteHeap {
         for (int from = 0; from < ranges.size(); from += RETIRED_MAX) {
             List<Extent> part = ranges.subList(from, Math.min(ranges.size(), from + RETIRED_MAX));
             List<Range> offsets = part.stream().map(range -> new Range(range.address().offset(), range.lengthBytes())).toList();
-            core.call("retire in heap " + name, new Retire(heap.heap(), offsets), Done.class);
+            core.call("retire in heap " + name, new Retire(identity.id(), offsets), Done.class);
         }
     }
 
@@ -120,7 +160,7 @@ public final class RemoteHeap {
         CompletableFuture<Void> future = new CompletableFuture<>();
         core.state().requireOpen("retire in heap " + name);
         List<Range> offsets = ranges.stream().map(range -> new Range(range.address().offset(), range.lengthBytes())).toList();
-        ControlCall retire = new ControlCall("retire in heap " + name, new Retire(heap.heap(), offsets), core.deadline(), (call, end) -> {
+        ControlCall retire = new ControlCall("retire in heap " + name, new Retire(identity.id(), offsets), core.deadline(), (call, end) -> {
             switch (end) {
                 case RuntimeException failure -> future.completeExceptionally(failure);
                 case Failed failed -> future.completeExceptionally(core.state().exception(call.operation(), failed, call.elapsedNanos()));
@@ -136,7 +176,31 @@ public final class RemoteHeap {
     ///
     /// @throws AccessDeniedException if the kind of the chunk does not allow `rights`
     public Lease leaseChunk(RemoteAddress address, Set<AccessRight> rights, Duration term, Duration maxLife) {
-        return session
-                .acquireChunk(new LeaseRequest(address, 1, rights, LeaseMode.UNCHECKED, term, maxLife, Duration.ZERO, true));
+        LeaseRequest request = new LeaseRequest(address, 1, rights, LeaseMode.UNCHECKED, term, maxLife, Duration.ZERO, true);
+        return acquireAll(List.of(request), true).getFirst();
+    }
+
+    /// As [Session#acquire(LeaseRequest)], for a range of this heap.
+    ///
+    /// @throws NoSuchNameException if the heap has been destroyed
+    public Lease acquire(LeaseRequest request) {
+        return acquireAll(List.of(request)).getFirst();
+    }
+
+    /// As [Session#acquireAll], for ranges of this heap.
+    ///
+    /// @throws NoSuchNameException if the heap has been destroyed
+    public List<Lease> acquireAll(List<LeaseRequest> requests) {
+        return acquireAll(requests, false);
+    }
+
+    private List<Lease> acquireAll(List<LeaseRequest> requests, boolean wholeChunk) {
+        requireNotDestroyed();
+        try {
+            return core.names().acquire(identity, requests, wholeChunk);
+        } catch (NoSuchNameException e) {
+            isDestroyed.set(true);
+            throw e;
+        }
     }
 }

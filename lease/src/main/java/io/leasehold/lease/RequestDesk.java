@@ -2,17 +2,20 @@ package io.leasehold.lease;
 
 import io.leasehold.lease.ControlMessage.Acquire;
 import io.leasehold.lease.ControlMessage.AcquireAll;
+import io.leasehold.lease.ControlMessage.AcquireIn;
 import io.leasehold.lease.ControlMessage.Activate;
 import io.leasehold.lease.ControlMessage.Allocate;
 import io.leasehold.lease.ControlMessage.AllocateExtent;
 import io.leasehold.lease.ControlMessage.Beat;
 import io.leasehold.lease.ControlMessage.BeatReply;
 import io.leasehold.lease.ControlMessage.DestroyHeap;
+import io.leasehold.lease.ControlMessage.DestroyHeapById;
 import io.leasehold.lease.ControlMessage.Done;
 import io.leasehold.lease.ControlMessage.Free;
 import io.leasehold.lease.ControlMessage.FreeNamed;
 import io.leasehold.lease.ControlMessage.Goodbye;
 import io.leasehold.lease.ControlMessage.Hello;
+import io.leasehold.lease.ControlMessage.Identify;
 import io.leasehold.lease.ControlMessage.MoreKeys;
 import io.leasehold.lease.ControlMessage.OpenHeap;
 import io.leasehold.lease.ControlMessage.OpenNamed;
@@ -20,6 +23,7 @@ import io.leasehold.lease.ControlMessage.Range;
 import io.leasehold.lease.ControlMessage.Reason;
 import io.leasehold.lease.ControlMessage.Relinquish;
 import io.leasehold.lease.ControlMessage.RenameNamed;
+import io.leasehold.lease.ControlMessage.ReplaceNamed;
 import io.leasehold.lease.ControlMessage.Reply;
 import io.leasehold.lease.ControlMessage.Report;
 import io.leasehold.lease.ControlMessage.Reported;
@@ -30,6 +34,7 @@ import java.lang.System.Logger.Level;
 import java.util.ArrayDeque;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.LongSupplier;
 
@@ -113,8 +118,9 @@ final class RequestDesk {
     private void serveNew(NodeSession session, long requestId, Request request) {
         switch (request) {
             case Activate activate -> sessions.activate(session, requestId, activate);
-            case Acquire acquire -> acquire(session, requestId, acquire, List.of());
-            case AcquireAll(Acquire first, List<Range> others) -> acquire(session, requestId, first, others);
+            case Acquire acquire -> acquire(session, requestId, OptionalLong.empty(), acquire, List.of());
+            case AcquireAll(Acquire first, List<Range> others) -> acquire(session, requestId, OptionalLong.empty(), first, others);
+            case AcquireIn in -> acquire(session, requestId, OptionalLong.of(in.allocation()), in.first(), in.others());
             case Relinquish relinquish -> relinquish(session, requestId, relinquish);
             case Goodbye() -> {
                 session.answer(requestId, new Done());
@@ -151,12 +157,12 @@ final class RequestDesk {
         return !waiting.isEmpty();
     }
 
-    private void acquire(NodeSession session, long requestId, Acquire request, List<Range> others) {
+    private void acquire(NodeSession session, long requestId, OptionalLong allocation, Acquire request, List<Range> others) {
         try {
             if (session.generation == 0 && session.asked == null) {
                 throw new RefusedException(Reason.BAD_REQUEST, "the session has never activated a data queue pair");
             }
-            leases.request(session, requestId, memory.wanted(session, request, others),
+            leases.request(session, requestId, memory.wanted(session, allocation, request, others),
                     Math.min(request.patienceNanos(), PATIENCE_MAX_NANOS));
         } catch (RefusedException e) {
             leases.activity().refused(e.reply().reason(), e.reply().detail());
@@ -201,9 +207,12 @@ final class RequestDesk {
                 case Retire retire -> memory.retire(session, retire);
                 case DestroyHeap destroy -> memory.destroyHeap(session, destroy);
                 case RenameNamed rename -> memory.renameNamed(session, rename);
+                case Identify(OpenNamed open) -> memory.identify(session, open);
+                case ReplaceNamed replace -> memory.replaceNamed(session, replace);
+                case DestroyHeapById destroy -> memory.destroyHeap(session, destroy);
                 case Unprotect _ -> unprotect(session);
                 case Report _ -> new Reported(reports.report());
-                case Hello _, Beat _, Activate _, Acquire _, AcquireAll _, Relinquish _, Goodbye _ ->
+                case Hello _, Beat _, Activate _, Acquire _, AcquireAll _, AcquireIn _, Relinquish _, Goodbye _ ->
                     throw new IllegalArgumentException(request + " is not served here");
             };
         } catch (RefusedException e) {

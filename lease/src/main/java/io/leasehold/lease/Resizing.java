@@ -21,14 +21,19 @@ final class Resizing {
 
     /// @return the memory at its new place, under the name that it has at the node
     NamedMemory resize(String name, long bytes, Duration patience) {
+        long deadlineNanos = SystemClock.NANOS.getAsLong() + SystemClock.nanosOf(patience);
+        Duration left = patience;
         while (true) {
             NamedMemory old = part.open(name);
             // Nobody else writes while it is copied, and whoever held it finds its lease ended afterwards.
-            try (Lease from = part.acquire(exclusive(old, patience))) {
-                if (part.open(name).address().equals(old.address())) {
-                    return copy(old, bytes, from);
-                }
+            try (Lease from = part.acquire(old, exclusive(old, left))) {
+                return copy(old, bytes, from);
+            } catch (NoSuchNameException e) {
                 // Somebody else was faster.
+                left = Duration.ofNanos(deadlineNanos - SystemClock.NANOS.getAsLong());
+                if (left.isNegative()) {
+                    throw new LeaseConflictException("other clients kept replacing '" + name + "' for " + patience + "; try again", e);
+                }
             }
         }
     }
@@ -42,16 +47,16 @@ final class Resizing {
         String unfinished = old.name() + "~" + Long.toHexString(ids.get().getMostSignificantBits());
         NamedMemory fresh = part.openOrCreate(unfinished, bytes);
         boolean isFinished = false;
-        try (Lease to = part.acquire(exclusive(fresh, Duration.ZERO))) {
+        try (Lease to = part.acquire(fresh, exclusive(fresh, Duration.ZERO))) {
             copy(from, to, Math.min(old.lengthBytes(), bytes));
-            part.rename(unfinished, old.name());
+            part.core().names().replace(unfinished, old.name(), from);
             isFinished = true;
         } finally {
             if (!isFinished) {
                 discard(unfinished);
             }
         }
-        return new NamedMemory(old.name(), fresh.address(), bytes, false);
+        return Identity.of(fresh).renamed(old.name()).handle(old.name(), false);
     }
 
     private static void copy(Lease from, Lease to, long bytes) {

@@ -6,11 +6,6 @@ import io.leasehold.lease.ControlMessage.DestroyHeap;
 import io.leasehold.lease.ControlMessage.Done;
 import io.leasehold.lease.ControlMessage.Free;
 import io.leasehold.lease.ControlMessage.FreeNamed;
-import io.leasehold.lease.ControlMessage.Heap;
-import io.leasehold.lease.ControlMessage.Named;
-import io.leasehold.lease.ControlMessage.OpenHeap;
-import io.leasehold.lease.ControlMessage.OpenNamed;
-import io.leasehold.lease.ControlMessage.RenameNamed;
 import io.leasehold.lease.ControlMessage.Report;
 import io.leasehold.lease.ControlMessage.Reported;
 import io.leasehold.lease.ControlMessage.Unprotect;
@@ -20,12 +15,13 @@ import io.leasehold.rdma.RdmaDevice;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
+import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -141,7 +137,8 @@ public final class Session implements AutoCloseable {
         return new Session(SessionCore.connect(device, false, node, options, ids.get()), true);
     }
 
-    /// Acquires a lease.
+    /// Acquires a lease on whatever lies at the request's address now. For memory that others may free, use
+    /// [#acquire(NamedMemory, LeaseRequest)] or [RemoteHeap#acquire].
     ///
     /// @throws LeaseConflictException if conflicting leases did not end in time
     /// @throws CapacityException if the node or the session has no window or lease word left
@@ -149,6 +146,21 @@ public final class Session implements AutoCloseable {
     /// @throws AccessDeniedException if the node's policy refuses it
     public Lease acquire(LeaseRequest request) {
         return acquireAll(List.of(request)).getFirst();
+    }
+
+    /// As [#acquire(LeaseRequest)], for a range of `memory`. The lease never covers what took its address or its name later.
+    ///
+    /// @param memory as this or another session of the JVM returned it
+    /// @throws NoSuchNameException if it has been freed or resized, or its node has restarted: open the name again
+    /// @throws OutOfBoundsException if the range lies outside it
+    /// @throws IllegalArgumentException if the caller constructed `memory`
+    public Lease acquire(NamedMemory memory, LeaseRequest request) {
+        Identity identity = Identity.of(memory);
+        long start = request.address().offset() - memory.address().offset();
+        if (request.address().node() != identity.node() || start < 0 || request.lengthBytes() > memory.lengthBytes() - start) {
+            throw new OutOfBoundsException(request.lengthBytes() + " bytes at " + request.address() + " lie outside " + memory);
+        }
+        return nodes.at(identity.node()).names().acquire(identity, List.of(request), false).getFirst();
     }
 
     /// As [#acquire(LeaseRequest)], without waiting. What depends on the future runs as for [Batch#executeAsync()].
@@ -159,30 +171,7 @@ public final class Session implements AutoCloseable {
     /// Acquires all of `requests` with one doorbell a node, or none: if one fails, those that were granted are relinquished. Requests that
     /// follow each other and differ in nothing but their ranges go in one message, and cost far less than each alone.
     public List<Lease> acquireAll(List<LeaseRequest> requests) {
-        List<Acquisition> parts = new ArrayList<>();
-        Map<SessionCore, List<ControlCall>> byNode = new LinkedHashMap<>();
-        for (int from = 0; from < requests.size();) {
-            int to = alikeUntil(requests, from);
-            Acquisition part = Acquisition.of(core(requests.get(from)), requests.subList(from, to), false);
-            parts.add(part);
-            byNode.computeIfAbsent(part.core(), _ -> new ArrayList<>()).add(part.call());
-            from = to;
-        }
-        byNode.forEach((core, calls) -> core.control().start(calls));
-        List<Lease> leases = new ArrayList<>(requests.size());
-        RuntimeException failure = null;
-        for (Acquisition part : parts) {
-            try {
-                part.await(leases);
-            } catch (RuntimeException e) {
-                failure = failure == null ? e : failure;
-            }
-        }
-        if (failure != null) {
-            relinquishAll(leases);
-            throw failure;
-        }
-        return leases;
+        return Acquisition.all(nodes, requests, false, OptionalLong.empty());
     }
 
     /// Relinquishes all of `leases`, as [Lease#close()] does each: when it returns their keys are dead. Those that have ended are passed
@@ -190,35 +179,11 @@ public final class Session implements AutoCloseable {
     ///
     /// @throws NullPointerException if one is `null`; none was relinquished then
     public void relinquishAll(List<Lease> leases) {
-        Map<SessionCore, List<Long>> byNode = new LinkedHashMap<>();
-        for (Lease lease : List.copyOf(leases)) {
-            if (lease.leave()) {
-                byNode.computeIfAbsent(lease.session(), _ -> new ArrayList<>()).add(lease.id());
-            }
-        }
-        byNode.forEach(SessionCore::relinquish);
-    }
-
-    private static int alikeUntil(List<LeaseRequest> requests, int from) {
-        int end = Math.min(requests.size(), from + ControlCodec.GRANTS_MAX);
-        int to = from + 1;
-        while (to < end && requests.get(to).isAlike(requests.get(from))) {
-            to++;
-        }
-        return to;
+        Acquisition.relinquishAll(leases);
     }
 
     private SessionCore core(LeaseRequest request) {
         return nodes.at(request.address().node());
-    }
-
-    /// Acquires a lease on the whole chunk of a heap that holds the address.
-    Lease acquireChunk(LeaseRequest request) {
-        List<Lease> leases = new ArrayList<>(1);
-        Acquisition acquisition = Acquisition.of(core(request), List.of(request), true);
-        acquisition.core().control().start(List.of(acquisition.call()));
-        acquisition.await(leases);
-        return leases.getFirst();
     }
 
     /// Acquires a shared lease to read.
@@ -226,9 +191,19 @@ public final class Session implements AutoCloseable {
         return acquire(LeaseRequest.read(address, lengthBytes, term));
     }
 
+    /// Acquires a shared lease to read all of `memory`; see [#acquire(NamedMemory, LeaseRequest)].
+    public Lease acquireRead(NamedMemory memory, Duration term) {
+        return acquire(memory, LeaseRequest.read(memory.address(), memory.lengthBytes(), term));
+    }
+
     /// Acquires an exclusive lease to read, write and use atomics.
     public Lease acquireWrite(RemoteAddress address, long lengthBytes, Duration term) {
         return acquire(LeaseRequest.write(address, lengthBytes, term));
+    }
+
+    /// Acquires an exclusive lease with all rights on all of `memory`; see [#acquire(NamedMemory, LeaseRequest)].
+    public Lease acquireWrite(NamedMemory memory, Duration term) {
+        return acquire(memory, LeaseRequest.write(memory.address(), memory.lengthBytes(), term));
     }
 
     /// A lease on all memory that never ends and that nothing checks: for measuring what protection costs.
@@ -304,8 +279,7 @@ public final class Session implements AutoCloseable {
     /// As [#openOrCreate(String, long)], creating it where `placement` says; if it exists, it is where it is.
     public NamedMemory openOrCreate(String name, long bytes, Placement placement) {
         if (names == null) {
-            SessionCore core = nodes.at(nodes.order(placement).getFirst());
-            return named(core, name, core.call("open " + name, new OpenNamed(name, bytes, true), Named.class));
+            return nodes.at(nodes.order(placement).getFirst()).names().openNamed(name, bytes, true);
         }
         NamedMemory memory = names.open(new NamedKind(name, bytes), name, placement);
         if (memory.lengthBytes() != bytes) {
@@ -319,14 +293,9 @@ public final class Session implements AutoCloseable {
     /// @throws NoSuchNameException if there is none
     public NamedMemory open(String name) {
         if (names == null) {
-            SessionCore core = nodes.only("open");
-            return named(core, name, core.call("open " + name, new OpenNamed(name, 0, false), Named.class));
+            return nodes.only("open").names().openNamed(name, 0, false);
         }
         return names.open(new NamedKind(name, 0), name, null);
-    }
-
-    private static NamedMemory named(SessionCore core, String name, Named reply) {
-        return new NamedMemory(name, address(core, reply.offset()), reply.lengthBytes(), reply.created());
     }
 
     /// Named memory, as a cluster's catalogue keeps it.
@@ -349,7 +318,7 @@ public final class Session implements AutoCloseable {
         }
 
         private NamedMemory called(NamedMemory memory) {
-            return new NamedMemory(known, memory.address(), memory.lengthBytes(), memory.created());
+            return Identity.of(memory).handle(known, memory.created());
         }
 
         @Override
@@ -368,15 +337,16 @@ public final class Session implements AutoCloseable {
         if (names == null) {
             nodes.only("free").call("free " + name, new FreeNamed(name), Done.class);
         } else {
-            names.free(new NamedKind(name, 0), name);
+            names.free(new NamedKind(name, 0), name, Session::freeNamed);
         }
     }
 
     /// Gives named memory another length. What was in it stays, as far as it fits; what is new is zeroed. It moves within its node:
     /// all leases on it end, and its name leads to the new place. Waits for other leases up to [SessionOptions#requestTimeout()].
+    /// It does not wait for [LeaseMode#UNCHECKED] leases, so what their holders change during the call may be lost.
     ///
     /// @return where it is now
-    /// @throws LeaseConflictException if others held it for too long
+    /// @throws LeaseConflictException if others held it for too long, or the caller lost its lease on it; nothing has changed then
     /// @throws CapacityException if the node has no room for both at once; nothing has changed then
     public NamedMemory resize(String name, long bytes) {
         if (names == null) {
@@ -385,12 +355,7 @@ public final class Session implements AutoCloseable {
         }
         ClusterNames.Place place = names.place(new NamedKind(name, bytes), name);
         NamedMemory memory = on(place.node()).resize(place.local(), bytes);
-        return new NamedMemory(name, memory.address(), memory.lengthBytes(), false);
-    }
-
-    /// Has `name` mean what `from` means, and frees what it meant.
-    void rename(String from, String name) {
-        nodes.only("rename").call("rename " + from, new RenameNamed(from, name), Done.class);
+        return Identity.of(memory).handle(name, false);
     }
 
     /// What the nodes of this session have in use, by number; those that cannot be reached are left out. One control round trip a
@@ -416,7 +381,7 @@ public final class Session implements AutoCloseable {
     /// @throws NoSuchNameException if it exists with a smaller root
     public RemoteHeap openHeap(String name, long rootBytes) {
         if (names == null) {
-            return openHeap(name, rootBytes, true);
+            return nodes.only("open heap").names().openHeap(name, rootBytes, true);
         }
         RemoteHeap heap = names.open(new Heaps(rootBytes), name, Placement.anywhere());
         if (heap.rootBytes() < rootBytes) {
@@ -426,10 +391,11 @@ public final class Session implements AutoCloseable {
         return heap;
     }
 
-    private RemoteHeap openHeap(String name, long rootBytes, boolean create) {
-        SessionCore core = nodes.only("open heap");
-        Heap reply = core.call("open heap " + name, new OpenHeap(name, rootBytes, create), Heap.class);
-        return new RemoteHeap(this, core, name, reply);
+    /// Opens a heap that exists, whatever the length of its root.
+    ///
+    /// @throws NoSuchNameException if there is none
+    public RemoteHeap openHeap(String name) {
+        return names == null ? nodes.only("open heap").names().openHeap(name, 0, false) : names.open(new Heaps(0), name, null);
     }
 
     /// Heaps, as a cluster's catalogue keeps them: the root is where the catalogue says, and each node may have a part.
@@ -441,12 +407,12 @@ public final class Session implements AutoCloseable {
 
         @Override
         public RemoteHeap open(Session part, String local) {
-            return part.openHeap(local, 0, false);
+            return part.openHeap(local);
         }
 
         @Override
         public RemoteHeap create(Session part, String local) {
-            return part.openHeap(local, rootBytes, true);
+            return part.openHeap(local, rootBytes);
         }
 
         @Override
@@ -465,7 +431,22 @@ public final class Session implements AutoCloseable {
         if (names == null) {
             nodes.only("destroy heap").call("destroy heap " + name, new DestroyHeap(name), Done.class);
         } else {
-            names.free(new Heaps(0), name);
+            names.free(new Heaps(0), name, Session::destroyHeap);
+        }
+    }
+
+    /// Destroys the heap `name` unless `check` throws. It destroys the very heap that `check` saw, and none that takes the name
+    /// meanwhile. In a cluster, a heap whose root is lost or cannot be reached is destroyed unseen, so that its name can be used again.
+    ///
+    /// @throws NoSuchNameException if there is none
+    public void destroyHeap(String name, Consumer<? super RemoteHeap> check) {
+        Objects.requireNonNull(check, "check");
+        if (names == null) {
+            RemoteHeap heap = openHeap(name);
+            check.accept(heap);
+            nodes.only("destroy heap").names().destroyHeap(heap.identity());
+        } else {
+            names.free(new Heaps(0), name, (part, local) -> part.destroyHeap(local, check));
         }
     }
 
@@ -507,7 +488,7 @@ public final class Session implements AutoCloseable {
         return nodes.only("backing").backing();
     }
 
-    /// What the session is made of, for tests.
+    /// What the session is made of.
     SessionCore core() {
         return nodes.only("core");
     }

@@ -51,6 +51,7 @@ final class SessionCore {
     private final BatchPool batches;
     private final LeaseTable leases;
     private final Renewals renewals = new Renewals(this);
+    private final NodeNames names = new NodeNames(this);
     private final Departures departures;
     private final Recovery recovery;
     private final Reconnection reconnection;
@@ -326,6 +327,11 @@ final class SessionCore {
         return welcome.nodeEpoch();
     }
 
+    /// Whether the node refuses requests that name an allocation which is gone.
+    boolean checksIdentity() {
+        return connector.isOffered(Feature.IDENTITY);
+    }
+
     /// The most leases that the node lets the session hold.
     int maxLeases() {
         return welcome.words();
@@ -392,6 +398,10 @@ final class SessionCore {
 
     LeaseTable leases() {
         return leases;
+    }
+
+    NodeNames names() {
+        return names;
     }
 
     Renewals renewals() {

@@ -124,7 +124,7 @@ final class SessionTable {
         } catch (RdmaException e) {
             throw new RefusedException(Reason.OUT_OF_SESSIONS, "no lease words for another session: " + e.getMessage());
         }
-        NodeSession session = new NodeSession(hello.session(), hello.principal(), row, clock.getAsLong(), this::termOver);
+        NodeSession session = new NodeSession(hello.session(), hello.principal(), row, clock, this::termOver);
         try {
             backing.enter(session);
         } catch (RdmaException e) {

@@ -170,17 +170,17 @@ final class WindowBacking implements Backing {
 
     @Override
     public Opening take(NodeSession session, LeaseTerms terms) throws RefusedException {
-        return new Binding(session, takeWindow(), data, data.address() + terms.offset(), terms.lengthBytes(), terms.access());
+        return new Binding(session, takeWindow(session), data, data.address() + terms.offset(), terms.lengthBytes(), terms.access());
     }
 
     @Override
     public Opening takeRow(NodeSession session) throws RefusedException {
         MemoryRegion row = Objects.requireNonNull(rows.get(session));
-        return new Binding(session, takeWindow(), row, row.address(), row.lengthBytes(), AccessFlag.REMOTE_ATOMIC.bit());
+        return new Binding(session, takeWindow(session), row, row.address(), row.lengthBytes(), AccessFlag.REMOTE_ATOMIC.bit());
     }
 
-    private WindowPool.Window takeWindow() throws RefusedException {
-        WindowPool.Window window = windows.take();
+    private WindowPool.Window takeWindow(NodeSession session) throws RefusedException {
+        WindowPool.Window window = windows.take(session.revokedKeys);
         if (window == null) {
             throw new RefusedException(Reason.OUT_OF_WINDOWS,
                     "the node's device has no window left; raise maxWindows of its DeviceOptions");

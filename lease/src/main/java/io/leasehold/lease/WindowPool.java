@@ -61,15 +61,28 @@ final class WindowPool implements AutoCloseable {
     }
 
     /// Takes an unbound window, or answers `null` if the pool's or the device's limit is reached.
-    @Nullable Window take() {
-        Window window = free.pollFirst();
-        if (window == null && inUse < windowsMax) {
+    ///
+    /// @param revoked keys that its next bind must not have
+    @Nullable Window take(RevokedKeys revoked) {
+        Window window = pollFree(revoked);
+        if (window == null && inUse + free.size() < windowsMax) {
             window = allocate();
         }
         if (window != null) {
             inUse++;
         }
         return window;
+    }
+
+    private @Nullable Window pollFree(RevokedKeys revoked) {
+        for (int left = free.size(); left > 0; left--) {
+            Window window = free.removeFirst();
+            if (!revoked.contains(window.nextKey())) {
+                return window;
+            }
+            free.addLast(window);
+        }
+        return null;
     }
 
     private @Nullable Window allocate() {

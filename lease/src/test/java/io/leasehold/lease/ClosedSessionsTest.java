@@ -12,6 +12,7 @@ import io.leasehold.testkit.RunSeed;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Timeout;
@@ -36,12 +37,15 @@ final class ClosedSessionsTest implements RunSeed.Reported {
         RdmaDevice device = RdmaDevice.open(soft);
         MemoryNode node = MemoryNode.start(NodeOptions.ofMemory(8 << 20).withDevice(soft.withMaxWindows(4096)));
         Session keeper = Session.connect(device, node.address(), OPTIONS);
-        RemoteAddress memory = keeper.openOrCreate("memory", BYTES).address();
+        NamedMemory named = keeper.openOrCreate("memory", BYTES);
+        RemoteAddress memory = named.address();
         new CallStorm(RunSeed.value(), ClosedSessionsTest::isPromised).type(Session.class, "on", "unprotected").type(Lease.class)
                 .confinedType(Batch.class)
                 .argument(RemoteAddress.class, (chance, _) -> memory.plus(chance.nextInt(BYTES)))
                 .argument(LeaseRequest.class, (chance, _) -> request(memory, chance))
                 .argument(Lease[].class, (_, pool) -> Stream.generate(() -> pool.any(Lease.class)).limit(128).toArray(Lease[]::new))
+                .argument(NamedMemory.class, (_, _) -> named)
+                .argument(Consumer.class, (_, _) -> (Consumer<RemoteHeap>) RemoteHeap::requireNotDestroyed)
                 .argument(Placement.class, (_, _) -> new Placement.Anywhere())
                 .argument(MemorySegment.class, (chance, _) -> MemorySegment.ofArray(new byte[chance.nextInt(64)]))
                 .argument(String.class, (chance, _) -> "name " + chance.nextInt(4))

@@ -7,9 +7,9 @@ import net.jqwik.api.Property;
 import net.jqwik.api.lifecycle.Lifespan;
 import net.jqwik.api.lifecycle.Store;
 
-/// The properties P1 to P12 that protection rests on, to be run on every fabric: a class that implements this names one.
+/// The properties P1 to P13 that protection rests on, to be run on every fabric: a class that implements this names one.
 ///
-/// That each property bites shows [LeaseMutationTest].
+/// That each property bites shows [LeaseMutationTest], and for P13 [IdentityTest].
 interface LeaseContract {
     /// What the properties are run on.
     Fabric fabric();
@@ -87,6 +87,11 @@ interface LeaseContract {
     @Property
     default void p12_capacity(@ForAll(supplier = Capacity.Steps.class) List<Capacity.Step> steps) throws Exception {
         shared(Capacity::new).check(steps);
+    }
+
+    @Property(tries = 50)
+    default void p13_identity(@ForAll(supplier = Reuse.Steps.class) List<Reuse.Step> steps) throws Exception {
+        shared(Reuse::new).check(steps);
     }
 
     /// The property with its cluster, made by the first try and closed after the last.

@@ -385,7 +385,7 @@ final class LeaseMutationTest {
         }
     }
 
-    private static <T> void holds(Function<Setting, LeaseProperty<T>> property, Arbitrary<T> inputs, Setting setting) {
+    static <T> void holds(Function<Setting, LeaseProperty<T>> property, Arbitrary<T> inputs, Setting setting) {
         try (LeaseProperty<T> tried = property.apply(setting)) {
             for (T input : draw(inputs, HEALTHY_TRIES)) {
                 tried.check(input);

@@ -219,7 +219,7 @@ final class NodeFloodTest {
     void aRequestWaitsForWhatWasFreeWhenItCameAndForNothingElse() {
         NodeMemory memory = new NodeMemory(Arena.ofAuto().allocate(4 * MIB, 4096), new Random(1));
         MemoryDesk desk = new MemoryDesk(OPTIONS, memory, Long.MAX_VALUE, _ -> { }, _ -> { });
-        Use use = new Use.Named("n");
+        Use use = new Use.Named(1, "n");
         List<Allocation> freed = new ArrayList<>();
         for (int i = 0; i < 3; i++) {
             freed.add(memory.allocate(MIB, use));

@@ -292,7 +292,7 @@ final class NodeHeapProperties {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment bytes = arena.allocate(1 << 20);
             NodeMemory memory = new NodeMemory(bytes, new Random(7));
-            Use use = new Use.Named("all");
+            Use use = new Use.Named(1, "all");
             Allocation all = Objects.requireNonNull(memory.allocate(1 << 20, use));
             bytes.fill((byte) 1);
             memory.free(all);

@@ -2,7 +2,7 @@ package io.leasehold.lease;
 
 import net.jqwik.api.PropertyDefaults;
 
-/// P1 to P12 over TCP.
+/// P1 to P13 over TCP.
 @PropertyDefaults(tries = 300)
 final class TcpLeaseProperties implements LeaseContract {
     @Override

@@ -1,0 +1,108 @@
+package io.leasehold.lease;
+
+import io.leasehold.lease.ControlMessage.DestroyHeap;
+import io.leasehold.lease.ControlMessage.DestroyHeapById;
+import io.leasehold.lease.ControlMessage.Done;
+import io.leasehold.lease.ControlMessage.Heap;
+import io.leasehold.lease.ControlMessage.Identified;
+import io.leasehold.lease.ControlMessage.Identify;
+import io.leasehold.lease.ControlMessage.Named;
+import io.leasehold.lease.ControlMessage.OpenHeap;
+import io.leasehold.lease.ControlMessage.OpenNamed;
+import io.leasehold.lease.ControlMessage.RenameNamed;
+import io.leasehold.lease.ControlMessage.ReplaceNamed;
+import java.util.List;
+import java.util.OptionalLong;
+
+/// Opens, leases and frees the heaps and named memory of one node, each by its [Identity]. Thread-safe.
+///
+/// A node without [Feature#IDENTITY] grants whatever lies at an address. There the client looks the name up again after each grant, before
+/// it uses the lease: if the name still means the same allocation, that existed throughout.
+final class NodeNames {
+    private final SessionCore core;
+
+    NodeNames(SessionCore core) {
+        this.core = core;
+    }
+
+    NamedMemory openNamed(String name, long bytes, boolean create) {
+        OpenNamed open = new OpenNamed(name, bytes, create);
+        Identified reply = core.checksIdentity() ? core.call("open " + name, new Identify(open), Identified.class)
+                : new Identified(0, core.call("open " + name, open, Named.class));
+        Named named = reply.named();
+        return identity(AccessPolicy.Kind.NAMED, name, reply.allocation(), named.offset(), named.lengthBytes())
+                .handle(name, named.created());
+    }
+
+    RemoteHeap openHeap(String name, long rootBytes, boolean create) {
+        Heap heap = core.call("open heap " + name, new OpenHeap(name, rootBytes, create), Heap.class);
+        return new RemoteHeap(core, identity(AccessPolicy.Kind.HEAP, name, heap.heap(), heap.rootOffset(), heap.rootBytes()),
+                heap.created());
+    }
+
+    private Identity identity(AccessPolicy.Kind kind, String name, long id, long offset, long lengthBytes) {
+        return new Identity(kind, name, core.epoch(), id, new Extent(new RemoteAddress(core.node(), offset), lengthBytes));
+    }
+
+    /// Acquires all of `requests` in the allocation `within`, or none.
+    ///
+    /// @param wholeChunk whether each lease grows to the chunk of the heap that it lies in
+    /// @throws NoSuchNameException if the allocation is gone
+    List<Lease> acquire(Identity within, List<LeaseRequest> requests, boolean wholeChunk) {
+        if (within.epoch() != core.epoch()) {
+            throw new NoSuchNameException("'" + within.name() + "' was opened at another node, or before node " + core.node()
+                    + " restarted; the request changed nothing: open the name again");
+        }
+        List<Lease> leases;
+        try {
+            leases = Acquisition.all(new OneNode(core, false), requests, wholeChunk,
+                    core.checksIdentity() ? OptionalLong.of(within.id()) : OptionalLong.empty());
+        } catch (NoSuchNameException e) {
+            throw within.gone(e);
+        } catch (OutOfBoundsException | AccessDeniedException | LeaseConflictException e) {
+            // Every node reports memory that is freed under a waiting request as out of bounds.
+            if (e instanceof OutOfBoundsException || !core.checksIdentity()) {
+                requireExists(within);
+            }
+            throw e;
+        }
+        if (!core.checksIdentity()) {
+            try {
+                requireExists(within);
+            } catch (RuntimeException e) {
+                Acquisition.relinquishAll(leases);
+                throw e;
+            }
+        }
+        return leases;
+    }
+
+    /// Asks the node whether the allocation still exists.
+    ///
+    /// @throws NoSuchNameException if it is gone
+    void requireExists(Identity identity) {
+        Identity now;
+        try {
+            now = identity.kind() == AccessPolicy.Kind.HEAP ? openHeap(identity.name(), 0, false).identity()
+                    : Identity.of(openNamed(identity.name(), 0, false));
+        } catch (NoSuchNameException e) {
+            throw identity.gone(e);
+        }
+        if (!now.equals(identity)) {
+            throw identity.gone(null);
+        }
+    }
+
+    /// Gives the named memory `from` the name `name`, and frees the memory of that name, on which the session holds `held`.
+    ///
+    /// @throws LeaseConflictException if the node has ended that lease; nothing has changed then
+    void replace(String from, String name, Lease held) {
+        RenameNamed rename = new RenameNamed(from, name);
+        core.call("rename " + from, core.checksIdentity() ? new ReplaceNamed(rename, held.id()) : rename, Done.class);
+    }
+
+    void destroyHeap(Identity heap) {
+        core.call("destroy heap " + heap.name(), core.checksIdentity() ? new DestroyHeapById(heap.id()) : new DestroyHeap(heap.name()),
+                Done.class);
+    }
+}
