@@ -3,11 +3,11 @@ package io.leasehold.structures;
 import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.Lease;
-import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.LeaseMode;
 import io.leasehold.lease.LeaseRequest;
 import io.leasehold.lease.OutOfBoundsException;
 import io.leasehold.lease.RemoteAddress;
+import io.leasehold.lease.RemoteHeap;
 import io.leasehold.lease.Session;
 import io.leasehold.structures.ChunkLeases.Held;
 import java.time.Duration;
@@ -53,6 +53,7 @@ final class BlockLeases {
     private static final Set<AccessRight> READS_AND_WRITES = Set.of(AccessRight.READ, AccessRight.WRITE);
 
     private final Session session;
+    private final RemoteHeap heap;
     private final int node;
     /// Time from one extension of a lease to read to the next.
     private final Duration term;
@@ -132,11 +133,11 @@ final class BlockLeases {
     private record Leaving(Lease lease, long afterNanos) {
     }
 
-    /// @param node the number of the heap's node
     /// @param grants counts the leases that a structure has been granted
-    BlockLeases(Session session, int node, LeaseTerms terms, LongSupplier clock, AtomicLong grants) {
+    BlockLeases(Session session, RemoteHeap heap, LeaseTerms terms, LongSupplier clock, AtomicLong grants) {
         this.session = session;
-        this.node = node;
+        this.heap = heap;
+        node = heap.root().node();
         this.clock = clock;
         this.grants = grants;
         term = terms.blockLife().dividedBy(2);
@@ -372,7 +373,7 @@ final class BlockLeases {
     private List<Lease> acquireAll(List<LeaseRequest> requests) {
         for (int tries = 1;; tries++) {
             try {
-                return session.acquireAll(requests);
+                return heap.acquireAll(requests);
             } catch (CapacityException e) {
                 if (tries == CAPACITY_TRIES) {
                     throw e;

@@ -1,8 +1,10 @@
 package io.leasehold.structures;
 
+import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.HeapKind;
 import io.leasehold.lease.Lease;
+import io.leasehold.lease.RemoteAddress;
 import io.leasehold.lease.RemoteHeap;
 import io.leasehold.lease.Session;
 import java.time.Duration;
@@ -17,6 +19,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// They are in an array that is never changed, only replaced. A lease is replaced before its life ends, by whoever notices; its
 /// predecessor is left to end by itself, since operations may still be using it.
+///
+/// If the node's policy refuses atomics, the leases are for READ alone until an attempt to write finds that the policy has changed.
 final class ChunkLeases implements AutoCloseable {
     private static final Set<AccessRight> INDEX_RIGHTS = Set.of(AccessRight.READ, AccessRight.ATOMIC);
     private static final Set<AccessRight> DATA_RIGHTS = Set.of(AccessRight.READ);
@@ -36,6 +40,8 @@ final class ChunkLeases implements AutoCloseable {
     private volatile @Nullable Held[] found = new Held[FOUND_PLACES];
     /// The number of the lease granted last, of all heaps that an access may pass through.
     private final AtomicLong grants;
+    /// Changed under the lock.
+    private volatile boolean isReadOnly;
 
     /// A lease, its range (repeated, so that searching touches no other object), when to replace it, and its number in the order
     /// of granting.
@@ -145,13 +151,46 @@ final class ChunkLeases implements AutoCloseable {
             }
             long asked = clock.getAsLong();
             Duration life = terms.chunkLife();
-            Lease lease = heap.leaseChunk(LeasedMemory.unpack(address), kind == HeapKind.INDEX ? INDEX_RIGHTS : DATA_RIGHTS,
-                    terms.term(), life);
+            Lease lease = lease(kind, LeasedMemory.unpack(address));
             long start = lease.address().offset();
             Held fresh = new Held(start, start + lease.lengthBytes(), lease, asked + life.toNanos() * 3 / 4,
                     grants.incrementAndGet());
             replace(fresh);
             return fresh;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    private Lease lease(HeapKind kind, RemoteAddress address) {
+        if (kind == HeapKind.INDEX && !isReadOnly) {
+            try {
+                return heap.leaseChunk(address, INDEX_RIGHTS, terms.term(), terms.chunkLife());
+            } catch (AccessDeniedException _) {
+                isReadOnly = true;
+            }
+        }
+        return heap.leaseChunk(address, DATA_RIGHTS, terms.term(), terms.chunkLife());
+    }
+
+    /// See [Memory#isReadOnly()].
+    boolean isReadOnly() {
+        return isReadOnly;
+    }
+
+    /// See [Memory#requireWritable()].
+    void requireWritable() {
+        if (!isReadOnly) {
+            return;
+        }
+        heap.leaseChunk(heap.root(), INDEX_RIGHTS, terms.term(), terms.term()).relinquishLater();
+        lock.lock();
+        try {
+            if (isReadOnly) {
+                // Operations in flight may still use the read-only leases, so those are left to end by themselves.
+                hold(new Held[0]);
+                isReadOnly = false;
+            }
         } finally {
             lock.unlock();
         }

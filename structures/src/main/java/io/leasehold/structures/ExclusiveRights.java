@@ -7,6 +7,7 @@ import io.leasehold.lease.LeaseConflictException;
 import io.leasehold.lease.LeaseMode;
 import io.leasehold.lease.LeaseRequest;
 import io.leasehold.lease.RemoteAddress;
+import io.leasehold.lease.RemoteHeap;
 import io.leasehold.lease.Session;
 import java.time.Duration;
 import java.util.Set;
@@ -20,13 +21,15 @@ import java.util.function.LongSupplier;
 /// client has stopped meanwhile, so other clients would sit out a term for each of them.
 final class ExclusiveRights {
     private final Session session;
+    private final RemoteHeap heap;
     private final LeaseTerms terms;
     private final LongSupplier clock;
     /// By where a range begins, for as long as a thread has or wants it.
     private final ConcurrentMap<Long, Semaphore> turns = new MapMaker().weakValues().makeMap();
 
-    ExclusiveRights(Session session, LeaseTerms terms, LongSupplier clock) {
+    ExclusiveRights(Session session, RemoteHeap heap, LeaseTerms terms, LongSupplier clock) {
         this.session = session;
+        this.heap = heap;
         this.terms = terms;
         this.clock = clock;
     }
@@ -43,7 +46,7 @@ final class ExclusiveRights {
         try {
             LeaseRequest request = new LeaseRequest(start, lengthBytes, Set.of(AccessRight.READ, AccessRight.WRITE), LeaseMode.EXCLUSIVE,
                     terms.exclusiveTerm(), terms.exclusiveLife(), deadline.remaining(), true);
-            return new LeasedExclusive(session.acquire(request), session.batch(), address, turn);
+            return new LeasedExclusive(heap.acquire(request), session.batch(), address, turn);
         } catch (RuntimeException | Error e) {
             turn.release();
             throw e;

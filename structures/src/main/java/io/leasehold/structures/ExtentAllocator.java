@@ -11,7 +11,6 @@ import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.RemoteAddress;
 import io.leasehold.lease.RemoteHeap;
-import io.leasehold.lease.Session;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -47,7 +46,6 @@ final class ExtentAllocator {
     /// Replaced blocks of one size that are kept where they can be used again at once.
     private static final int REUSED_MAX = 1024;
 
-    private final Session session;
     private final RemoteHeap heap;
     private final Retirements retirements;
     private final HeapKind kind;
@@ -89,9 +87,7 @@ final class ExtentAllocator {
     }
 
     /// @param isLeased whether extents are held under leases to write
-    ExtentAllocator(Session session, RemoteHeap heap, Retirements retirements, HeapKind kind, boolean isLeased, LeaseTerms terms,
-            LongSupplier clock) {
-        this.session = session;
+    ExtentAllocator(RemoteHeap heap, Retirements retirements, HeapKind kind, boolean isLeased, LeaseTerms terms, LongSupplier clock) {
         this.heap = heap;
         this.retirements = retirements;
         this.kind = kind;
@@ -210,7 +206,7 @@ final class ExtentAllocator {
     private List<Writable> lease(List<Extent> extents) {
         long asked = clock.getAsLong();
         Duration life = terms.blockLife();
-        List<Lease> leases = session.acquireAll(extents.stream().map(extent -> new LeaseRequest(extent.address(), extent.lengthBytes(),
+        List<Lease> leases = heap.acquireAll(extents.stream().map(extent -> new LeaseRequest(extent.address(), extent.lengthBytes(),
                 Set.of(AccessRight.READ, AccessRight.WRITE), LeaseMode.EXCLUSIVE, terms.term(), life, terms.term().multipliedBy(3),
                 true)).toList());
         List<Writable> writable = new ArrayList<>(leases.size());

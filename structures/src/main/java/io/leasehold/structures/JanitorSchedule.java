@@ -9,7 +9,7 @@ import java.lang.System.Logger.Level;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// Decides when a handle runs the [Janitor], so that expired entries go while any handle is open and other maps pay little.
+/// Decides when a handle runs the [Janitor], so that expired entries go while a writable handle is open and other maps pay little.
 ///
 /// A handle that knows of entries that expire tries a round at every tick. Any other handle only checks the root, at growing
 /// intervals, for the due time that such handles leave there. A writer may have left without setting it, so some checks also sample
@@ -55,6 +55,9 @@ final class JanitorSchedule {
     ///
     /// @return `false` if the handle can never reach the map again
     boolean tick() {
+        if (context.memory().isReadOnly()) {
+            return true;
+        }
         try {
             if (outageStartNanos != null) {
                 // Only the root counts: the other nodes of a cluster may come and go.
@@ -107,7 +110,7 @@ final class JanitorSchedule {
 
     /// Tells the other handles of entries that expire, if this one closes before its first round.
     void handOver() {
-        if (isStarted && !isAnnounced && context.expiry().isInUse()) {
+        if (isStarted && !isAnnounced && context.expiry().isInUse() && !context.memory().isReadOnly()) {
             try {
                 janitor().announce();
                 isAnnounced = true;

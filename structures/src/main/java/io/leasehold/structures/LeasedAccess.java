@@ -1,6 +1,7 @@
 package io.leasehold.structures;
 
 import io.leasehold.lease.AccessDeniedException;
+import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.Batch;
 import io.leasehold.lease.HeapKind;
 import io.leasehold.lease.Lease;
@@ -125,6 +126,9 @@ final class LeasedAccess implements Access {
     @Override
     public int compareAndSwap(long address, long expected, long desired) {
         Lease lease = pin(HeapKind.INDEX, address, Long.BYTES, since);
+        if (!lease.rights().contains(AccessRight.ATOMIC)) {
+            return refuseAtomic();
+        }
         try {
             return batch.compareAndSwap(lease, offsetIn(lease, address), expected, desired);
         } catch (LeaseExpiredException _) {
@@ -135,11 +139,20 @@ final class LeasedAccess implements Access {
     @Override
     public int fetchAndAdd(long address, long addend) {
         Lease lease = pin(HeapKind.INDEX, address, Long.BYTES, since);
+        if (!lease.rights().contains(AccessRight.ATOMIC)) {
+            return refuseAtomic();
+        }
         try {
             return batch.fetchAndAdd(lease, offsetIn(lease, address), addend);
         } catch (LeaseExpiredException _) {
             return notAdded();
         }
+    }
+
+    /// The lease dates from a time when the policy denied writes. Unless it still does, the operation starts over under a new lease.
+    private int refuseAtomic() {
+        memory.requireWritable();
+        return notAdded();
     }
 
     /// A step under a lease that has ended is not added, and the next [#execute()] says so.
@@ -188,7 +201,7 @@ final class LeasedAccess implements Access {
     }
 
     private Lease blockLease(long address, long lengthBytes) {
-        Lease lease = memory.session().acquire(memory.blockRequest(address, lengthBytes));
+        Lease lease = memory.blockLease(address, lengthBytes);
         blocks.add(lease);
         return lease;
     }

@@ -68,21 +68,25 @@ final class LeasedMemory implements Memory {
         this.clock = clock;
         this.random = random;
         chunks = new ChunkLeases(session, heap, protection, terms, clock, grants);
-        rights = new ExclusiveRights(session, terms, clock);
+        rights = new ExclusiveRights(session, heap, terms, clock);
         retirements = new Retirements(heap.name(), heap::retireAsync, clock);
         for (HeapKind kind : HeapKind.values()) {
             boolean isLeased = protection == Protection.STRUCTURE && (kind == HeapKind.DATA || !terms.sharesIndex());
-            extents.put(kind, new ExtentAllocator(session, heap, retirements, kind, isLeased, terms, clock));
+            extents.put(kind, new ExtentAllocator(heap, retirements, kind, isLeased, terms, clock));
         }
         int node = heap.root().node();
-        blocks = protection == Protection.BLOCK ? new BlockLeases(session, node, terms, clock, grants) : null;
+        blocks = protection == Protection.BLOCK ? new BlockLeases(session, heap, terms, clock, grants) : null;
         newBlocks = blocks == null ? null : new NewBlocks(extents.get(HeapKind.DATA), blocks, node, terms);
     }
 
     /// Opens the heap `name` with a root of `rootBytes`, making it if there is none.
     static LeasedMemory open(Session session, String name, long rootBytes, Protection protection, LeaseTerms terms) {
-        return new LeasedMemory(session, session.openHeap(name, rootBytes), protection, terms, SystemSources.NANOS,
-                SystemSources.RANDOM);
+        return on(session, session.openHeap(name, rootBytes), protection, terms);
+    }
+
+    /// The memory in `heap`, with the system's clock and randomness.
+    static LeasedMemory on(Session session, RemoteHeap heap, Protection protection, LeaseTerms terms) {
+        return new LeasedMemory(session, heap, protection, terms, SystemSources.NANOS, SystemSources.RANDOM);
     }
 
     static long pack(RemoteAddress address) {
@@ -134,8 +138,8 @@ final class LeasedMemory implements Memory {
     }
 
     /// A lease to write one block alone.
-    LeaseRequest blockRequest(long address, long lengthBytes) {
-        return LeaseRequest.of(unpack(address), lengthBytes, Set.of(AccessRight.WRITE), LeaseMode.EXCLUSIVE, terms.term());
+    Lease blockLease(long address, long lengthBytes) {
+        return heap.acquire(LeaseRequest.of(unpack(address), lengthBytes, Set.of(AccessRight.WRITE), LeaseMode.EXCLUSIVE, terms.term()));
     }
 
     /// Forgets a lease that turned out to have ended.
@@ -160,6 +164,21 @@ final class LeasedMemory implements Memory {
     @Override
     public long rootBytes() {
         return heap.rootBytes();
+    }
+
+    @Override
+    public boolean isReadOnly() {
+        return chunks.isReadOnly();
+    }
+
+    @Override
+    public void requireWritable() {
+        chunks.requireWritable();
+    }
+
+    @Override
+    public void requireNotDestroyed() {
+        heap.requireNotDestroyed();
     }
 
     @Override

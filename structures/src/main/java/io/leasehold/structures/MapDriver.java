@@ -257,6 +257,9 @@ final class MapDriver<K, V> {
 
         /// Takes one more operation on.
         void add(K key, Intent<V> intent) {
+            if (intent.writes()) {
+                context.memory().requireWritable();
+            }
             if (count == operations.size()) {
                 operations.add(new MapOperation<>(context));
             }
@@ -282,6 +285,8 @@ final class MapDriver<K, V> {
             isDone = hasEnded;
             if (!hasEnded) {
                 access = since == Long.MAX_VALUE ? context.memory().access() : context.memory().access(since);
+            } else {
+                context.memory().requireNotDestroyed();
             }
         }
 

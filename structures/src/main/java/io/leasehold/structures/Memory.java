@@ -1,7 +1,6 @@
 package io.leasehold.structures;
 
 import io.leasehold.lease.HeapKind;
-import io.leasehold.lease.Session;
 import java.time.Duration;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
@@ -17,18 +16,29 @@ interface Memory extends AutoCloseable {
     /// See [#rootNear].
     int PART_ROOT_BYTES = 2048;
 
-    /// Opens the memory of the structure `name` with a root of `rootBytes`, making it if there is none: on the session's node, or
-    /// on those of its cluster.
-    static Memory open(Session session, String name, long rootBytes, Protection protection, LeaseTerms terms) {
-        return session.isOfCluster() ? SpreadMemory.open(session, name, rootBytes, protection, terms)
-                : LeasedMemory.open(session, name, rootBytes, protection, terms);
-    }
-
     /// The address of the root, which was zeroed when the heap was made; it may be read, CASed and FAAed by all.
     long root();
 
     /// The length of the root in bytes.
     long rootBytes();
+
+    /// Whether the node's policy refused this client's writes when it was last asked.
+    default boolean isReadOnly() {
+        return false;
+    }
+
+    /// Comes before an operation that may write, so that it is refused even if it would find nothing to change. It costs nothing unless
+    /// the memory [#isReadOnly()]; then it asks the node again.
+    ///
+    /// @throws io.leasehold.lease.AccessDeniedException if the policy refuses
+    default void requireWritable() {
+    }
+
+    /// Comes before a result is served from a cache. It does not ask the node.
+    ///
+    /// @throws io.leasehold.lease.NoSuchNameException if an earlier operation found the structure destroyed
+    default void requireNotDestroyed() {
+    }
 
     /// Borrows the means of one operation of a structure; close gives it back.
     Access access();

@@ -13,6 +13,8 @@ public enum Protection {
     /// least 32, and the oldest make room. What was replaced is used again when those who have read it need it no more, or the node has
     /// their leases expire for lack of memory.
     BLOCK,
-    /// One key to all of the node's memory, and no leases: for measuring only, and only at a node that allows it.
+    /// One key to all of the node's memory, and no leases: for measuring only, and only at a node that allows it. Nothing checks its
+    /// accesses, so the node's policy does not bind them, and a handle that outlives its structure reads and overwrites whatever has the
+    /// same addresses then. Close every such handle before the structure is destroyed.
     NONE
 }

@@ -70,6 +70,7 @@ final class QueueHead<E> {
     /// @return whether nothing waited behind that at some time during the call
     /// @throws OutcomeUnknownException if elements may have been taken that are not in `harvest`: they are lost then, or come back
     boolean take(int most, List<Taken<E>> harvest) {
+        memory.requireWritable();
         // The wait for the lock counts towards the timeout.
         Restarts restarts = new Restarts(memory, "taking an element", timeoutNanos);
         lock.lock();

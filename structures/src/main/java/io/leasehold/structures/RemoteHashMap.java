@@ -60,6 +60,9 @@ import org.jspecify.annotations.Nullable;
 /// Values over 16 KiB take one more when read. A [NearCache], if the handle has one, saves the transfer of the value, or the round
 /// trip.
 ///
+/// A principal whom the node's policy gives READ alone can open and read the map. Each operation that might write throws
+/// [io.leasehold.lease.AccessDeniedException] for it.
+///
 /// Every operation ends within [MapOptions#timeout()] (and what a request that is under way takes), with a
 /// [io.leasehold.lease.LeaseException] if need be. [io.leasehold.lease.OutcomeUnknownException] means that the connection broke
 /// at the moment that decides the operation and that another client changed the entry since: nobody can tell then.
@@ -112,33 +115,17 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, AutoClose
     /// @throws IllegalArgumentException if the map exists with other codecs
     public static <K, V> RemoteHashMap<K, V> open(Session session, String name, Codec<K> keys, Codec<V> values,
             MapOptions options) {
-        Memory memory = openMemory(session, name, options);
-        try {
-            return on(memory, name, keys, values, options);
-        } catch (RuntimeException e) {
-            memory.close();
-            throw e;
-        }
+        return StructureKind.MAP.open(session, name, MapRoot.bytes(options.maxDepth()), options.protection(), options.timeout(),
+                memory -> on(memory, name, keys, values, options));
     }
 
-    private static Memory openMemory(Session session, String name, MapOptions options) {
-        try {
-            return Memory.open(session, name, MapRoot.bytes(options.maxDepth()), options.protection(), LeaseTerms.DEFAULT);
-        } catch (NoSuchNameException e) {
-            // It exists with a smaller root: its directory cannot become as deep, and how deep it can is written there.
-            try {
-                return Memory.open(session, name, MapRoot.bytes(0), options.protection(), LeaseTerms.DEFAULT);
-            } catch (NoSuchNameException _) {
-                throw new IllegalArgumentException("'" + name + "' is no map: there is something smaller of that name", e);
-            }
-        }
-    }
-
-    /// Destroys the map `name` with all that is in it; operations on it fail from then on.
+    /// Destroys the map `name` with all that is in it. Its open handles and their iterators throw [NoSuchNameException] as soon as they
+    /// need the node, also if a new map takes the name; but see [Protection#NONE].
     ///
     /// @throws NoSuchNameException if there is none
+    /// @throws IllegalArgumentException if `name` is a queue, which stays
     public static void destroy(Session session, String name) {
-        session.destroyHeap(name);
+        StructureKind.MAP.destroy(session, name);
     }
 
     /// Opens the map in `memory`, which it will close.

@@ -48,6 +48,9 @@ import org.jspecify.annotations.Nullable;
 /// [DeliveryMode]. If a call throws a [LeaseException], its
 /// `effect()` says whether the element may have been put or taken.
 ///
+/// *Rights.* A principal whom the node's policy gives READ alone can open, peek, count and iterate. Putting, taking and removing throw
+/// [io.leasehold.lease.AccessDeniedException] for it.
+///
 /// *Interruption* ends only waiting. If the element was already taken, it is returned and the thread stays interrupted.
 ///
 /// *Equality.* `contains`, `remove` and their bulk forms match elements that are `equals` or have the same encoding.
@@ -90,8 +93,7 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
     ///
     /// @throws IllegalArgumentException if it was created with another codec, or the name is that of another structure
     public static <E> RemoteQueue<E> open(Session session, String name, Codec<E> codec) {
-        QueueOptions options = QueueOptions.unbounded();
-        return on(Memory.open(session, name, QueueShape.ROOT_BYTES, options.protection(), LeaseTerms.PASSING), name, codec, options, false);
+        return open(session, name, codec, QueueOptions.unbounded(), false);
     }
 
     /// Opens the queue `name`, or creates it if there is none.
@@ -99,12 +101,22 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
     /// @throws IllegalArgumentException if it was created with another codec or other options, or the name is that of another
     ///     structure
     public static <E> RemoteQueue<E> open(Session session, String name, Codec<E> codec, QueueOptions options) {
-        return on(Memory.open(session, name, QueueShape.ROOT_BYTES, options.protection(), LeaseTerms.PASSING), name, codec, options, true);
+        return open(session, name, codec, options, true);
     }
 
-    /// Destroys the queue `name` with all that is in it; operations of those who have it open fail.
+    private static <E> RemoteQueue<E> open(Session session, String name, Codec<E> codec, QueueOptions options, boolean isStrict) {
+        return StructureKind.QUEUE.open(session, name, QueueShape.ROOT_BYTES, options.protection(), options.timeout(),
+                memory -> on(memory, name, codec, options, isStrict));
+    }
+
+    /// Destroys the queue `name` with all that is in it. Its open handles, their iterators and their deliveries throw
+    /// [io.leasehold.lease.NoSuchNameException] as soon as they need the node, also if a new queue takes the name; but see
+    /// [Protection#NONE].
+    ///
+    /// @throws io.leasehold.lease.NoSuchNameException if there is none
+    /// @throws IllegalArgumentException if `name` is a map, which stays
     public static void destroy(Session session, String name) {
-        session.destroyHeap(name);
+        StructureKind.QUEUE.destroy(session, name);
     }
 
     /// A queue on `memory`, which it closes.
@@ -168,6 +180,7 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
 
     private Outgoing<E> outgoing(List<E> elements) {
         requireOpen();
+        memory.requireWritable();
         return new Outgoing<>(memory, blocks, elements);
     }
 

@@ -2,6 +2,7 @@ package io.leasehold.structures;
 
 import io.leasehold.lease.Extent;
 import io.leasehold.lease.LeaseException;
+import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.RemoteHeap;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -168,6 +169,10 @@ final class Retirements {
 
     /// @return whether the node can be asked for more
     private boolean dealWith(RuntimeException e, List<Extent> extents) {
+        if (e instanceof NoSuchNameException) {
+            // The heap was destroyed, which freed the extents too.
+            return true;
+        }
         if (e instanceof LeaseException failure && failure.effect() == LeaseException.Effect.NONE) {
             int count = keep(extents);
             LOG.log(Level.WARNING, "heap '" + heap + "': " + count + " ranges are kept to be given back later, at most " + KEPT_MAX

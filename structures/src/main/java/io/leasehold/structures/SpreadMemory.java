@@ -20,6 +20,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -41,7 +42,8 @@ final class SpreadMemory implements Memory {
     /// The most nodes of a cluster.
     static final int NODES_MAX = 1024;
 
-    private static final long EPOCHS_BYTES = (long) NODES_MAX * Long.BYTES;
+    /// What the root has behind that of the structure.
+    static final long EPOCHS_BYTES = (long) NODES_MAX * Long.BYTES;
     private static final int POOLED_ACCESSES = 256;
     private static final int LOCKS = 16;
     private static final long ADMISSION_NANOS = TimeUnit.SECONDS.toNanos(5);
@@ -74,11 +76,14 @@ final class SpreadMemory implements Memory {
         }
     }
 
-    /// Opens the structure `name` with a root of `rootBytes`, making it if there is none.
-    static SpreadMemory open(Session session, String name, long rootBytes, Protection protection, LeaseTerms terms) {
-        SpreadMemory memory = new SpreadMemory(session, session.openHeap(name, rootBytes + EPOCHS_BYTES), protection, terms);
+    /// The memory whose root is that of `heap`.
+    static SpreadMemory on(Session session, RemoteHeap heap, Protection protection, LeaseTerms terms) {
+        SpreadMemory memory = new SpreadMemory(session, heap, protection, terms);
         try {
-            memory.admit(memory.node(), session.on(memory.node()).epoch());
+            long epoch = session.on(memory.node()).epoch();
+            if (!memory.isAdmitted(memory.node(), epoch)) {
+                memory.admit(memory.node(), epoch);
+            }
             return memory;
         } catch (RuntimeException e) {
             memory.close();
@@ -119,8 +124,13 @@ final class SpreadMemory implements Memory {
                 throw closedException();
             }
             Session own = session.on(node);
-            admit(node, own.epoch());
-            part = part(own, heap.part(own, PART_ROOT_BYTES));
+            boolean isAdmitted = isAdmitted(node, own.epoch());
+            // The part comes before its word: a client that may only read finds every part that the root lists.
+            RemoteHeap ofNode = heap.part(own, PART_ROOT_BYTES);
+            if (!isAdmitted) {
+                admit(node, own.epoch());
+            }
+            part = part(own, ofNode);
             parts.set(node, part);
             return part;
         } finally {
@@ -132,22 +142,45 @@ final class SpreadMemory implements Memory {
         return root() + rootBytes() + (long) node * Long.BYTES;
     }
 
+    /// Whether the root lists a part on a node. It only reads.
+    ///
+    /// @throws NodeUnavailableException if that part was made in another epoch
+    private boolean isAdmitted(int node, long epoch) {
+        long listed = atRoot("looking for node " + node + " in", access -> {
+            int position = access.read(HeapKind.INDEX, epochAddress(node), Long.BYTES);
+            access.execute();
+            return access.data(position).get(LONG, 0);
+        });
+        requireEpoch(node, listed, epoch);
+        return listed != 0;
+    }
+
     /// Makes sure that the part of a node, if there ever was one, was made in this epoch.
     private void admit(int node, long epoch) {
-        Restarts restarts = new Restarts(this, "joining node " + node + " to '" + heap.name() + "'", ADMISSION_NANOS);
+        long listed = atRoot("joining node " + node + " to", access -> {
+            int position = access.compareAndSwap(epochAddress(node), 0, epoch);
+            access.execute();
+            return access.previous(position);
+        });
+        requireEpoch(node, listed, epoch);
+    }
+
+    private void requireEpoch(int node, long listed, long epoch) {
+        if (listed != 0 && listed != epoch) {
+            String loss = "what '" + heap.name() + "' had on node " + node + " was lost when the node was started anew: go on "
+                    + "without it, or destroy the structure and make it anew";
+            lost.set(node, loss);
+            throw NodeUnavailableException.of(loss, null);
+        }
+    }
+
+    /// Carries out idempotent steps on the root, again if need be.
+    private <T> T atRoot(String operation, Function<Access, T> steps) {
+        Restarts restarts = new Restarts(this, operation + " '" + heap.name() + "'", ADMISSION_NANOS);
         try (Access access = home.access()) {
             while (true) {
                 try {
-                    int position = access.compareAndSwap(epochAddress(node), 0, epoch);
-                    access.execute();
-                    long before = access.previous(position);
-                    if (before == 0 || before == epoch) {
-                        return;
-                    }
-                    String loss = "what '" + heap.name() + "' had on node " + node + " was lost when the node was started anew: go on "
-                            + "without it, or destroy the structure and make it anew";
-                    lost.set(node, loss);
-                    throw NodeUnavailableException.of(loss, null);
+                    return steps.apply(access);
                 } catch (StaleAccess | OutcomeUnknownException e) {
                     restarts.again(e);
                     access.restart();
@@ -182,6 +215,21 @@ final class SpreadMemory implements Memory {
     }
 
     @Override
+    public boolean isReadOnly() {
+        return home.isReadOnly();
+    }
+
+    @Override
+    public void requireWritable() {
+        home.requireWritable();
+    }
+
+    @Override
+    public void requireNotDestroyed() {
+        home.requireNotDestroyed();
+    }
+
+    @Override
     public boolean isSpread() {
         return true;
     }
@@ -194,23 +242,11 @@ final class SpreadMemory implements Memory {
     /// One round trip.
     @Override
     public long[] roots() {
-        long[] epochs = new long[NODES_MAX];
-        Restarts restarts = new Restarts(this, "reading where '" + heap.name() + "' is", ADMISSION_NANOS);
-        try (Access access = home.access()) {
-            while (true) {
-                try {
-                    int position = access.read(HeapKind.INDEX, epochAddress(0), (int) EPOCHS_BYTES);
-                    access.execute();
-                    for (int i = 0; i < NODES_MAX; i++) {
-                        epochs[i] = access.data(position).getAtIndex(LONG, i);
-                    }
-                    break;
-                } catch (StaleAccess e) {
-                    restarts.again(e);
-                    access.restart();
-                }
-            }
-        }
+        long[] epochs = atRoot("listing the parts of", access -> {
+            int position = access.read(HeapKind.INDEX, epochAddress(0), (int) EPOCHS_BYTES);
+            access.execute();
+            return access.data(position).toArray(LONG);
+        });
         List<Long> roots = new ArrayList<>(List.of(root()));
         for (int i = 0; i < NODES_MAX; i++) {
             if (epochs[i] != 0 && i != node()) {

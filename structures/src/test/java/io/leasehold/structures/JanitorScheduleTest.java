@@ -125,7 +125,7 @@ final class JanitorScheduleTest {
         try (MemoryNode node = MemoryNode.start(NodeOptions.ofMemory(64 << 20))) {
             JanitorSchedule orphan;
             try (Session session = Session.connect(node.address(), SessionOptions.defaults())) {
-                orphan = schedule(Memory.open(session, "map", MapRoot.bytes(8), Protection.STRUCTURE, LeaseTerms.DEFAULT));
+                orphan = schedule(LeasedMemory.open(session, "map", MapRoot.bytes(8), Protection.STRUCTURE, LeaseTerms.DEFAULT));
             }
             assertThat(orphan.tick()).isFalse();
         }

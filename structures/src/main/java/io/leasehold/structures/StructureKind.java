@@ -1,0 +1,117 @@
+package io.leasehold.structures;
+
+import io.leasehold.lease.AccessDeniedException;
+import io.leasehold.lease.AccessRight;
+import io.leasehold.lease.Lease;
+import io.leasehold.lease.LeaseExpiredException;
+import io.leasehold.lease.NoSuchNameException;
+import io.leasehold.lease.RemoteHeap;
+import io.leasehold.lease.Session;
+import java.lang.foreign.MemorySegment;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.Locale;
+import java.util.Set;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/// The kinds of structure that share the names of heaps. A kind opens and destroys its own structures, and no others.
+enum StructureKind {
+    MAP(MapRoot.MAGIC, MapRoot.bytes(0), LeaseTerms.DEFAULT),
+    QUEUE(QueueShape.FORMAT, QueueShape.ROOT_BYTES, LeaseTerms.PASSING);
+
+    /// The lowest byte of a root's first word is the format's version, which does not change the kind.
+    private static final long KIND_MASK = ~0xffL;
+
+    private final long magic;
+    private final long rootBytesMin;
+    @SuppressWarnings("ImmutableEnumChecker") // A record of durations.
+    private final LeaseTerms terms;
+
+    StructureKind(long magic, long rootBytesMin, LeaseTerms terms) {
+        this.magic = magic;
+        this.rootBytesMin = rootBytesMin;
+        this.terms = terms;
+    }
+
+    /// Opens the structure `name`, or creates it. If another client destroys it meanwhile, this starts over.
+    ///
+    /// @param rootBytes the length of a new root; one that exists may be shorter
+    /// @param handle makes the handle, which owns the memory
+    <T> T open(Session session, String name, long rootBytes, Protection protection, Duration timeout, Function<Memory, T> handle) {
+        Deadline deadline = new Deadline(SystemSources.NANOS, "opening " + noun() + " '" + name + "'", timeout);
+        while (true) {
+            try {
+                RemoteHeap heap = openHeap(session, name, rootBytes);
+                Memory memory = session.isOfCluster() ? SpreadMemory.on(session, heap, protection, terms)
+                        : LeasedMemory.on(session, heap, protection, terms);
+                try {
+                    return handle.apply(memory);
+                } catch (RuntimeException e) {
+                    memory.close();
+                    throw e;
+                }
+            } catch (NoSuchNameException e) {
+                deadline.retry("open", e);
+            }
+        }
+    }
+
+    private RemoteHeap openHeap(Session session, String name, long rootBytes) {
+        try {
+            return session.openHeap(name, rootBytes + trailerBytes(session));
+        } catch (NoSuchNameException shorter) {
+            RemoteHeap heap = session.openHeap(name);
+            if (heap.rootBytes() - trailerBytes(session) < rootBytesMin) {
+                throw new IllegalArgumentException("'" + name + "' is no " + noun() + ": there is something smaller of that name", shorter);
+            }
+            return heap;
+        }
+    }
+
+    /// Destroys the structure `name`, also if it is damaged or of another format version.
+    ///
+    /// @throws IllegalArgumentException if it is of another kind
+    void destroy(Session session, String name) {
+        session.destroyHeap(name, heap -> {
+            StructureKind found = of(firstWord(heap), heap.rootBytes() - trailerBytes(session));
+            if (found != null && found != this) {
+                throw new IllegalArgumentException("'" + name + "' is a " + found.noun() + ", not a " + noun() + "; nothing was destroyed");
+            }
+        });
+    }
+
+    private static @Nullable StructureKind of(long firstWord, long rootBytes) {
+        if (firstWord == 0) {
+            // A client is creating it, and has told its kind only by the length of the root so far.
+            return rootBytes >= MAP.rootBytesMin ? MAP : QUEUE;
+        }
+        return Arrays.stream(values()).filter(kind -> (kind.magic & KIND_MASK) == (firstWord & KIND_MASK)).findFirst().orElse(null);
+    }
+
+    private long firstWord(RemoteHeap heap) {
+        if (heap.rootBytes() < Long.BYTES) {
+            return -1;
+        }
+        MemorySegment word = MemorySegment.ofArray(new byte[Long.BYTES]);
+        Deadline deadline = new Deadline(SystemSources.NANOS, "destroying '" + heap.name() + "'", MapOptions.defaults().timeout());
+        while (true) {
+            Lease lease = heap.leaseChunk(heap.root(), Set.of(AccessRight.READ), terms.term(), terms.chunkLife());
+            try (lease) {
+                lease.read(0, word);
+                return SegmentLayout.word(word, 0);
+            } catch (LeaseExpiredException | AccessDeniedException e) {
+                // This client was paused, or another one has destroyed the heap. The next grant tells which.
+                deadline.retry("read the root", e);
+            }
+        }
+    }
+
+    private static long trailerBytes(Session session) {
+        return session.isOfCluster() ? SpreadMemory.EPOCHS_BYTES : 0;
+    }
+
+    private String noun() {
+        return name().toLowerCase(Locale.ROOT);
+    }
+}

@@ -1,0 +1,61 @@
+package io.leasehold.structures;
+
+import io.leasehold.lease.AccessPolicy;
+import io.leasehold.lease.AccessRight;
+import io.leasehold.lease.Cluster;
+import io.leasehold.lease.MemoryNode;
+import io.leasehold.lease.NodeOptions;
+import io.leasehold.lease.Session;
+import io.leasehold.lease.SessionOptions;
+import io.leasehold.rdma.DeviceOptions;
+import io.leasehold.rdma.Link;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.IntStream;
+
+/// One node or a cluster in this JVM, and the sessions that a test connects to it.
+final class Deployment implements AutoCloseable {
+    static final String WRITER = "writer";
+    /// The policy gives this principal READ alone.
+    static final String READER = "reader";
+    /// The policy gives this principal everything but WRITE.
+    static final String NO_WRITE = "no-write";
+    static final AccessPolicy POLICY = (principal, _, rights) -> switch (principal) {
+        case READER -> rights.equals(Set.of(AccessRight.READ));
+        case NO_WRITE -> !rights.contains(AccessRight.WRITE);
+        default -> true;
+    };
+
+    private final List<MemoryNode> nodes;
+    private final Cluster cluster;
+    private final Link link;
+    private final List<Session> sessions = new ArrayList<>();
+
+    Deployment(int nodeCount, Link link) {
+        this(nodeCount, link, NodeOptions.ofMemory(32 << 20).withPolicy(POLICY));
+    }
+
+    Deployment(int nodeCount, Link link, NodeOptions options) {
+        this.link = link;
+        nodes = IntStream.range(0, nodeCount).mapToObj(number -> MemoryNode.start(options.withNode(number))).toList();
+        cluster = Cluster.of(nodes.stream().map(MemoryNode::address).toList());
+    }
+
+    Session connect(String principal) {
+        SessionOptions options = SessionOptions.defaults().withDevice(DeviceOptions.soft().withLinks(link)).withPrincipal(principal);
+        sessions.add(nodes.size() == 1 ? Session.connect(nodes.getFirst().address(), options) : Session.connect(cluster, options));
+        return sessions.getLast();
+    }
+
+    long heapBytes() {
+        return nodes.stream().mapToLong(node -> node.counts().heapBytes()).sum();
+    }
+
+    @Override
+    public void close() {
+        sessions.forEach(Session::close);
+        cluster.close();
+        nodes.forEach(MemoryNode::close);
+    }
+}
