@@ -44,7 +44,10 @@ enum Scenario {
 
     /// The node is killed, and started anew without its memory.
     RESTART("a node that is killed and started anew", Conditions.USUAL, 60,
-            stage -> new LeaseScenario(stage).playRestart(3));
+            stage -> new LeaseScenario(stage).playRestart(3)),
+    /// Handles outlive what they were opened for, on a node that has room for three structures.
+    LIFECYCLE("structures and named memory are created, resized and destroyed under their users", new Conditions(2 << 20, 512, 0.01), 80,
+            stage -> new LifeCycleScenario(stage, small(), small(QueueOptions.unbounded())).play(2, 1));
 
     final String about;
     final Conditions conditions;

@@ -1,5 +1,6 @@
 package io.leasehold.simulation;
 
+import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NodeCounts;
@@ -17,6 +18,7 @@ import io.leasehold.testkit.simulation.Simulation;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
@@ -24,6 +26,9 @@ import java.util.function.Consumer;
 
 /// What a scenario plays on: a memory node, clients, what befalls them, and the history of what they did. All follows from the seed.
 final class Stage {
+    /// The node's policy gives clients of this name READ alone.
+    static final String READER = "reader";
+
     private static final Duration SESSION_TERM = Duration.ofSeconds(2);
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(2);
     private static final long LOOK_MIN_NANOS = 10_000;
@@ -53,7 +58,8 @@ final class Stage {
         chance = new SplittableRandom(seed * 31 + 7);
         history = new History(simulation::elapsedNanos);
         options = NodeOptions.ofMemory(conditions.memoryBytes()).withLimits(16, conditions.leasesMax(), conditions.leasesMax() / 2)
-                .withTerms(Duration.ofSeconds(60), SESSION_TERM);
+                .withTerms(Duration.ofSeconds(60), SESSION_TERM)
+                .withPolicy((principal, _, rights) -> !principal.startsWith(READER) || rights.equals(Set.of(AccessRight.READ)));
         Hostility hostility = conditions.hostility(chance);
         SimulatedProcess process = simulation.process("node", chance.nextLong(1_000_000_000), 0);
         device = SimulatedDevice.open(simulation, process, conditions.leasesMax() + WINDOWS_SPARE, hostility);
@@ -150,7 +156,7 @@ final class Stage {
     }
 
     Session connect(Client client) {
-        return Session.connect(client.device, node.address(), new SessionOptions(DeviceOptions.soft(), "", 1, 16, 1 << 16,
+        return Session.connect(client.device, node.address(), new SessionOptions(DeviceOptions.soft(), client.process.name(), 1, 16, 1 << 16,
                 REQUEST_TIMEOUT, REQUEST_TIMEOUT, 2 * DRIFT_MAX, SessionOptions.defaults().clock()));
     }
 
