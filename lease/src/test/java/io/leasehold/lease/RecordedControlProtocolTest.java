@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.lease.ControlMessage.Acquire;
 import io.leasehold.lease.ControlMessage.AcquireAll;
+import io.leasehold.lease.ControlMessage.AcquireIn;
 import io.leasehold.lease.ControlMessage.Activate;
 import io.leasehold.lease.ControlMessage.Allocate;
 import io.leasehold.lease.ControlMessage.AllocateExtent;
@@ -11,6 +12,7 @@ import io.leasehold.lease.ControlMessage.Allocated;
 import io.leasehold.lease.ControlMessage.Beat;
 import io.leasehold.lease.ControlMessage.BeatReply;
 import io.leasehold.lease.ControlMessage.DestroyHeap;
+import io.leasehold.lease.ControlMessage.DestroyHeapById;
 import io.leasehold.lease.ControlMessage.Done;
 import io.leasehold.lease.ControlMessage.Failed;
 import io.leasehold.lease.ControlMessage.Free;
@@ -20,6 +22,8 @@ import io.leasehold.lease.ControlMessage.Granted;
 import io.leasehold.lease.ControlMessage.GrantedAll;
 import io.leasehold.lease.ControlMessage.Heap;
 import io.leasehold.lease.ControlMessage.Hello;
+import io.leasehold.lease.ControlMessage.Identified;
+import io.leasehold.lease.ControlMessage.Identify;
 import io.leasehold.lease.ControlMessage.Keys;
 import io.leasehold.lease.ControlMessage.LeaseKey;
 import io.leasehold.lease.ControlMessage.MoreKeys;
@@ -31,6 +35,7 @@ import io.leasehold.lease.ControlMessage.Range;
 import io.leasehold.lease.ControlMessage.Reason;
 import io.leasehold.lease.ControlMessage.Relinquish;
 import io.leasehold.lease.ControlMessage.RenameNamed;
+import io.leasehold.lease.ControlMessage.ReplaceNamed;
 import io.leasehold.lease.ControlMessage.Report;
 import io.leasehold.lease.ControlMessage.Reported;
 import io.leasehold.lease.ControlMessage.Retire;
@@ -137,6 +142,19 @@ final class RecordedControlProtocolTest {
         assertRecorded(new Failed(Reason.SESSION_ENDED, "why"), "044c8a00160000000807060504030201080300776879");
         assertRecorded(new Failed(Reason.UNAVAILABLE, "why"), "044c8a00160000000807060504030201090300776879");
         assertRecorded(new Failed(Reason.BAD_REQUEST, "why"), "044c8a001600000008070605040302010a0300776879");
+    }
+
+    /// These are newer than the release.
+    @Test
+    void theMessagesOfIdentityKeepTheirBytes() throws MalformedMessageException {
+        assertRecorded(new AcquireIn(9, acquire(AccessRight.READ, LeaseMode.SHARED, false), List.of(new Range(7, 8))),
+                "044c14005c000000080706050403020109000000000000000100000000000000020000000000000004000000000300000000000000040000"
+                + "000500000000000000060000000000000000010007000000000000000800000000000000");
+        assertRecorded(new Identify(new OpenNamed("a", 2, true)), "044c15001c0000000807060504030201010061020000000000000001");
+        assertRecorded(new ReplaceNamed(new RenameNamed("a", "b"), 3), "044c16001e00000008070605040302010100610100620300000000000000");
+        assertRecorded(new DestroyHeapById(1), "044c17001800000008070605040302010100000000000000");
+        assertRecorded(new Identified(1, new Named(2, 3, true)),
+                "044c8d0029000000080706050403020101000000000000000200000000000000030000000000000001");
     }
 
     @Test
