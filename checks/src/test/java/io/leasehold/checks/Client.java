@@ -1,16 +1,23 @@
 package io.leasehold.checks;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasehold.lease.Cluster;
+import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.Link;
+import io.leasehold.structures.Codec;
+import io.leasehold.structures.MapOptions;
+import io.leasehold.structures.RemoteHashMap;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
+import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -18,7 +25,7 @@ import java.util.stream.Stream;
 ///
 /// This class, [StoredData] and [SharedData] also run on the release, so they may use only its API.
 final class Client implements AutoCloseable {
-    enum Step { STORE, READ_AND_CHANGE, READ_CHANGED, DESTROY, FIND_NOTHING, CONTEND, COUNT }
+    enum Step { STORE, READ_AND_CHANGE, READ_CHANGED, DESTROY, FIND_NOTHING, CONTEND, COUNT, READ_WITHOUT_WRITE }
 
     private final Cluster cluster;
     private final Session session;
@@ -53,6 +60,15 @@ final class Client implements AutoCloseable {
             case FIND_NOTHING -> StoredData.findNothing(session);
             case CONTEND -> SharedData.contend(session);
             case COUNT -> SharedData.count(session);
+            case READ_WITHOUT_WRITE -> readWithoutWrite();
+        }
+    }
+
+    private void readWithoutWrite() {
+        MapOptions options = MapOptions.defaults().withTimeout(Duration.ofSeconds(2));
+        try (RemoteHashMap<Integer, Integer> map = RemoteHashMap.open(session, "stock", Codec.INT, Codec.INT, options)) {
+            assertThat(map.get(1)).isEqualTo(2);
+            assertThatThrownBy(() -> map.remove(1)).isInstanceOf(LeaseException.class);
         }
     }
 

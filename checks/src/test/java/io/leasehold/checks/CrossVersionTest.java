@@ -1,13 +1,28 @@
 package io.leasehold.checks;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
+import io.leasehold.lease.AccessPolicy;
+import io.leasehold.lease.AccessRight;
+import io.leasehold.lease.MemoryNode;
+import io.leasehold.lease.NamedMemory;
+import io.leasehold.lease.NoSuchNameException;
+import io.leasehold.lease.NodeOptions;
+import io.leasehold.lease.Session;
+import io.leasehold.lease.SessionOptions;
 import io.leasehold.rdma.Link;
+import io.leasehold.structures.Codec;
+import io.leasehold.structures.RemoteHashMap;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -55,6 +70,40 @@ final class CrossVersionTest {
             released.await(Client.Step.CONTEND);
             released.run(Client.Step.COUNT);
             current.run(Client.Step.COUNT);
+        }
+    }
+
+    @Test
+    void aCurrentClientChecksIdentityItself_atAReleasedNode() throws Exception {
+        try (Nodes nodes = Nodes.start(List.of(Nodes.Version.RELEASED)); Client client = new Client(Link.TCP, nodes.addresses())) {
+            Session session = client.session();
+            NamedMemory page = session.openOrCreate("page", 4096);
+            RemoteHashMap<Integer, Integer> stale = RemoteHashMap.open(session, "stock", Codec.INT, Codec.INT);
+            stale.put(1, 1);
+            RemoteHashMap.destroy(session, "stock");
+            session.freeNamed("page");
+            session.openOrCreate("other page", 4096);
+            RemoteHashMap<Integer, Integer> successor = RemoteHashMap.open(session, "stock", Codec.INT, Codec.INT);
+            successor.put(1, 2);
+
+            assertThatThrownBy(() -> stale.remove(1)).isInstanceOf(NoSuchNameException.class);
+            assertThatThrownBy(() -> session.acquireWrite(page, Duration.ofSeconds(1))).isInstanceOf(NoSuchNameException.class);
+            assertThat(successor).isEqualTo(Map.of(1, 2));
+        }
+    }
+
+    @Test
+    void aReleasedClientWithoutWriteReads_andRemovesNothing() throws Exception {
+        AccessPolicy policy = (principal, _, rights) -> principal.equals("owner") || !rights.contains(AccessRight.WRITE);
+        try (MemoryNode node = MemoryNode.start(NodeOptions.ofMemory(16 << 20).withPolicy(policy));
+                Session owner = Session.connect(node.address(), SessionOptions.defaults().withPrincipal("owner"));
+                RemoteHashMap<Integer, Integer> map = RemoteHashMap.open(owner, "stock", Codec.INT, Codec.INT);
+                ReleasedClient released = new ReleasedClient(releasedClient, Link.TCP, List.of(node.address()))) {
+            map.put(1, 2);
+
+            released.run(Client.Step.READ_WITHOUT_WRITE);
+
+            assertThat(map.get(1)).isEqualTo(2);
         }
     }
 }
