@@ -149,7 +149,10 @@ final class ExtentAllocator {
     private List<Writable> obtain(long size) {
         long each = Math.max(size, Math.min(preferredBytes, 2 * usualBytes));
         int count = (int) Math.min(EXTENTS_MAX, Math.ceilDiv(preferredBytes, each));
-        List<Extent> extents = extents(size, each, count);
+        List<Extent> extents = withoutOffsetZero(extents(size, each, count), size);
+        if (extents.isEmpty()) {
+            return obtain(size);
+        }
         preferNext();
         usualBytes = extents.stream().mapToLong(Extent::lengthBytes).sum() / extents.size();
         if (isLeased) {
@@ -164,6 +167,25 @@ final class ExtentAllocator {
             long start = extent.address().offset();
             return new Writable(start, start + extent.lengthBytes(), null, 0);
         }).toList();
+    }
+
+    /// In the words of a structure, block 0 means none. A chunk can begin there after the node's first allocation was freed; its first
+    /// granule then stays allocated and unused.
+    ///
+    /// @return the extents that have room for `size` without it
+    private List<Extent> withoutOffsetZero(List<Extent> extents, long size) {
+        List<Extent> usable = new ArrayList<>(extents.size());
+        for (Extent extent : extents) {
+            long restBytes = extent.lengthBytes() - Memory.GRANULE;
+            if (extent.address().offset() != 0) {
+                usable.add(extent);
+            } else if (restBytes >= size) {
+                usable.add(new Extent(at(Memory.GRANULE), restBytes));
+            } else if (restBytes > 0) {
+                retirements.add(new Extent(at(Memory.GRANULE), restBytes));
+            }
+        }
+        return usable;
     }
 
     private void preferNext() {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.leasehold.lease.HeapKind;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.Session;
 import io.leasehold.rdma.Link;
@@ -42,6 +43,7 @@ final class DestroyedStructuresTest {
     @CsvSource({"1, TCP, STRUCTURE", "1, SHARED_MEMORY, BLOCK", "3, LOCAL, STRUCTURE", "3, LOCAL, BLOCK"})
     void nothingOfAMapReachesItsSuccessor(int nodes, Link link, Protection protection) {
         MapOptions options = MapOptions.defaults().withProtection(protection).withGroupsPerSubtable(4).withMaxDepth(8);
+        MapOptions cached = protection == Protection.BLOCK ? options : options.withNearCache(new NearCache.Validated(8));
         // Each use gets a handle of its own, since a handle remembers the first refusal.
         List<Function<RemoteHashMap<Integer, Integer>, ThrowingCallable>> uses = List.of(map -> () -> map.get(1),
                 map -> () -> map.set(1, 7), map -> () -> map.put(-1, 7), map -> () -> map.remove(1), map -> map::size, map -> map::clear,
@@ -52,7 +54,7 @@ final class DestroyedStructuresTest {
             Session owner = deployment.connect(WRITER);
             map(owner, options).putAll(ENTRIES, LONG);
             List<ThrowingCallable> calls = uses.stream().map(use -> {
-                RemoteHashMap<Integer, Integer> map = map(stale, options.withNearCache(new NearCache.Validated(8)));
+                RemoteHashMap<Integer, Integer> map = map(stale, cached);
                 map.put(1, 1, LONG);
                 assertThat(map.get(1)).isEqualTo(1);
                 return use.apply(map);
@@ -105,6 +107,20 @@ final class DestroyedStructuresTest {
             assertThat(successor).containsExactlyElementsOf(elements);
             RemoteQueue.destroy(owner, "it");
             assertThat(deployment.heapBytes()).isZero();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {64, 100_032})
+    void noBlockLiesAtOffsetZero_afterTheFirstAllocationWasFreed(int blockBytes) {
+        try (Deployment deployment = new Deployment(1, Link.LOCAL)) {
+            Session session = deployment.connect(WRITER);
+            assertThat(session.openOrCreate("first", 1 << 20).address().offset()).isZero();
+            LeasedMemory memory = LeasedMemory.open(session, "it", 64, Protection.STRUCTURE, LeaseTerms.DEFAULT);
+            session.allocate(session.report().memory().freeBytes());
+            session.freeNamed("first");
+
+            assertThat(memory.allocate(HeapKind.DATA, blockBytes)).isPositive();
         }
     }
 
