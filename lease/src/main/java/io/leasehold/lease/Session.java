@@ -122,9 +122,17 @@ public final class Session implements AutoCloseable {
         return nodes.only("epoch").epoch();
     }
 
-    /// Connects to a node whose address is given as text, as `soft:10.0.0.1:7471`.
+    /// Whether the session can still be used: it is not closed, the node has not ended it, and it has not given the node up. This does
+    /// not ask the node.
+    ///
+    /// @throws IllegalStateException if the session is of a cluster: see [#on]
+    public boolean isOpen() {
+        return nodes.only("isOpen").state().isOpen();
+    }
+
+    /// Connects to a node whose address is given as text, as `10.0.0.1:7471` or `soft:10.0.0.1:7471`.
     public static Session connect(String node, SessionOptions options) {
-        return connect(EndpointAddress.parse(node), options);
+        return connect(EndpointAddress.parse(node, options.device().provider()), options);
     }
 
     /// Connects to a node through a device that the caller owns and that other sessions may share.

@@ -1,13 +1,9 @@
 package io.leasehold.structures;
 
 import io.leasehold.lease.LeaseException;
-import io.leasehold.lease.LeaseExpiredException;
 import io.leasehold.lease.NoSuchNameException;
-import io.leasehold.lease.NodeUnavailableException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
 /// Decides when a handle runs the [Janitor], so that expired entries go while a writable handle is open and other maps pay little.
 ///
@@ -19,8 +15,6 @@ import org.jspecify.annotations.Nullable;
 final class JanitorSchedule {
     static final int TICKS_PER_CHECK_MAX = 32;
     static final int CHECKS_PER_SAMPLE = 16;
-    /// A session that has ended fails as one that is reconnecting does; after this long the schedule takes it for ended.
-    private static final long OUTAGE_NANOS_MAX = TimeUnit.MINUTES.toNanos(2);
     private static final Logger LOG = System.getLogger(JanitorSchedule.class.getName());
 
     private final MapContext<?, ?> context;
@@ -33,7 +27,6 @@ final class JanitorSchedule {
     private int checksSinceSample;
     private long sampledCount;
     private long cursor;
-    private @Nullable Long outageStartNanos;
 
     JanitorSchedule(MapContext<?, ?> context, Resizer resizer) {
         this.context = context;
@@ -55,15 +48,13 @@ final class JanitorSchedule {
     ///
     /// @return `false` if the handle can never reach the map again
     boolean tick() {
+        if (!context.memory().isConnected()) {
+            return false;
+        }
         if (context.memory().isReadOnly()) {
             return true;
         }
         try {
-            if (outageStartNanos != null) {
-                // Only the root counts: the other nodes of a cluster may come and go.
-                isAnnounced = janitor().isAnnounced();
-                outageStartNanos = null;
-            }
             if (!needsRounds() && (++ticksSinceCheck >= ticksPerCheck || isCheckRequested)) {
                 check();
             }
@@ -73,13 +64,6 @@ final class JanitorSchedule {
         } catch (NoSuchNameException | IllegalStateException e) {
             log("stops", e);
             return false;
-        } catch (LeaseExpiredException | NodeUnavailableException e) {
-            log("cannot reach the map", e);
-            long now = context.memory().clock().getAsLong();
-            if (outageStartNanos == null) {
-                outageStartNanos = now;
-            }
-            return now - outageStartNanos < OUTAGE_NANOS_MAX;
         } catch (StaleAccess | LeaseException e) {
             log("will try again", e);
         }

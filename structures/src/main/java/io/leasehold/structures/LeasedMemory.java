@@ -167,6 +167,11 @@ final class LeasedMemory implements Memory {
     }
 
     @Override
+    public boolean isConnected() {
+        return session.isOpen();
+    }
+
+    @Override
     public boolean isReadOnly() {
         return chunks.isReadOnly();
     }

@@ -22,6 +22,11 @@ interface Memory extends AutoCloseable {
     /// The length of the root in bytes.
     long rootBytes();
 
+    /// Whether the session at the root's node is open. Once it has ended, the structure cannot be reached again.
+    default boolean isConnected() {
+        return true;
+    }
+
     /// Whether the node's policy refused this client's writes when it was last asked.
     default boolean isReadOnly() {
         return false;

@@ -215,6 +215,11 @@ final class SpreadMemory implements Memory {
     }
 
     @Override
+    public boolean isConnected() {
+        return home.isConnected();
+    }
+
+    @Override
     public boolean isReadOnly() {
         return home.isReadOnly();
     }

@@ -106,18 +106,15 @@ final class JanitorScheduleTest {
     }
 
     @Test
-    void theScheduleSurvivesShortOutagesAndEndsAfterALongOne() {
+    void theScheduleSurvivesAnOutageOfAnyLength() {
         Schedule.Hook outage = (_, _, _) -> {
             throw NodeUnavailableException.of("the link is down", null);
         };
         memory.hook(outage);
         tick(100);
-        memory.hook((_, _, _) -> { });
-        tick(1);
-        memory.hook(outage);
-        tick(100);
-        world.node.schedule.step(TimeUnit.MINUTES.toNanos(1));
-        assertThat(schedule.tick()).isFalse();
+        world.node.schedule.step(TimeUnit.HOURS.toNanos(1));
+        schedule.checkSoon();
+        assertThat(schedule.tick()).isTrue();
     }
 
     @Test
