@@ -19,6 +19,8 @@ enum Fault {
     ATOMICS_ARE_REPEATED(Scenario.WORDS, "lease.ChainPath", "verdict", "isAtomicInDoubt", SKIPPED),
     FAILURES_COUNT_AS_SUCCESS(Scenario.WORDS, "lease.ChainPath", "complete", "succeeded", SKIPPED_AS_TRUE),
     FLUSHED_WORK_IS_LOST(Scenario.WORDS, "lease.ChainPath", "conclude", "add", SKIPPED_AS_TRUE),
+    CHANGES_OVERTAKE_READS(Scenario.EXCLUSIVE, "lease.WorkChain", "build", "afterReads", SKIPPED),
+    A_PARTIAL_WRITE_COUNTS_AS_NONE(Scenario.EXCLUSIVE, "lease.WorkChain", "mayBeDone", "mayBePartial", SKIPPED),
     IDENTITY_IS_NOT_CHECKED(Scenario.LIFECYCLE, "lease.MemoryDesk", "wanted", "checkIdentity", SKIPPED),
     THE_POLICY_IS_NOT_ASKED(Scenario.LIFECYCLE, "lease.MemoryDesk", "wanted", "checkMayLease", SKIPPED),
     THE_OTHER_KIND_IS_DESTROYED(Scenario.LIFECYCLE, "lease.Session", "destroyHeap", "accept", SKIPPED),
