@@ -28,7 +28,8 @@ record NodeArguments(@Nullable Path conf, long memoryBytes, DeviceOptions device
 
               --memory SIZE          memory to own, a multiple of 1 MiB: 512m, 2GiB, 1.5g
               --device DEVICE        what serves the memory: soft, the software fabric; verbs, the first RDMA device; or
-                                     verbs:NAME, as ibv_devices names it (soft)
+                                     verbs:NAME, as ibv_devices names it (soft). Append ,tclass=N ,sl=N or ,pkey-index=N
+                                     to choose the network path
               --host HOST[:PORT]     address to listen at, and to be reached at (127.0.0.1)
               --port PORT            port to listen at, 0 for any free one (0)
               --conf FILE            a memcached.conf: publish the address in that memcached; or a cluster.conf: listen at
