@@ -156,8 +156,8 @@ final class Stage {
     }
 
     Session connect(Client client) {
-        return Session.connect(client.device, node.address(), new SessionOptions(DeviceOptions.soft(), client.process.name(), 1, 16, 1 << 16,
-                REQUEST_TIMEOUT, REQUEST_TIMEOUT, 2 * DRIFT_MAX, SessionOptions.defaults().clock()));
+        return Session.connect(client.device, node.address(), new SessionOptions(DeviceOptions.soft(), client.process.name(), 1, 16,
+                1 << 16, REQUEST_TIMEOUT, REQUEST_TIMEOUT, 2 * DRIFT_MAX, SessionOptions.defaults().clock()));
     }
 
     /// Waits in virtual time.
