@@ -12,17 +12,18 @@
 
   <!-- Dependencies point down only: see the table of modules in the architecture. -->
   <modules>
+    <module>test-support</module>
     <module>rdma-core</module>
     <module>testkit</module>
     <module>lease</module>
     <module>structures</module>
-    <module>simulation</module>
+    <module>verification/simulation</module>
     <module>tools</module>
     <module>examples</module>
-    <module>trials</module>
-    <module>attack</module>
+    <module>verification/trials</module>
+    <module>verification/attack</module>
     <module>benchmarks</module>
-    <module>checks</module>
+    <module>verification/checks</module>
   </modules>
 
   <properties>
@@ -52,6 +53,7 @@
   <dependencyManagement>
     <dependencies>
       <!-- Our own modules, one version. -->
+      <dependency><groupId>io.leasehold</groupId><artifactId>leasehold-test-support</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.leasehold</groupId><artifactId>leasehold-rdma-core</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.leasehold</groupId><artifactId>leasehold-lease</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.leasehold</groupId><artifactId>leasehold-structures</artifactId><version>${project.version}</version></dependency>
@@ -156,6 +158,8 @@
             <forkedProcessTimeoutInSeconds>1800</forkedProcessTimeoutInSeconds>
             <!-- Defaults: the same name with -D on mvn's command line wins, e.g. -Djqwik.tries.default=50. -->
             <systemPropertyVariables>
+              <!-- Small counts and fixed seeds; bin/test sets the other tier, long. -->
+              <leasehold.tier>quick</leasehold.tier>
               <!-- Failed samples, replayed first by the next run; `clean` forgets them. One file for each JVM. -->
               <jqwik.database>${project.build.directory}/jqwik-database-${surefire.forkNumber}</jqwik.database>
               <!-- jqwik reports a failure with its seed and shrunk sample; silence about what passed. -->
@@ -232,15 +236,6 @@
           </plugin>
         </plugins>
       </build>
-    </profile>
-    <profile>
-      <!--
-        A machine of continuous integration may stall a test for seconds. What fails there is tried once more, a property with the
-        sample that failed, and is listed among the flakes if it passes then: still a bug, but one that holds up nobody else's work.
-      -->
-      <id>continuous-integration</id>
-      <activation><property><name>env.CI</name></property></activation>
-      <properties><surefire.rerunFailingTestsCount>1</surefire.rerunFailingTestsCount></properties>
     </profile>
     <profile>
       <id>module-descriptor</id>

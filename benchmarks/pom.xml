@@ -49,6 +49,11 @@
   </dependencyManagement>
 
   <dependencies>
+    <!-- Starts child JVMs and memcached. -->
+    <dependency>
+      <groupId>io.leasehold</groupId>
+      <artifactId>leasehold-test-support</artifactId>
+    </dependency>
     <!-- What is measured. -->
     <dependency>
       <groupId>io.leasehold</groupId>

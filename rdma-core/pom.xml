@@ -14,6 +14,12 @@
   <description>Verbs in Java: the software fabric, the libibverbs provider, rendezvous</description>
 
   <dependencies>
+    <!-- Starts child JVMs and memcached. -->
+    <dependency>
+      <groupId>io.leasehold</groupId>
+      <artifactId>leasehold-test-support</artifactId>
+      <scope>test</scope>
+    </dependency>
     <!-- @NullMarked and @Nullable in signatures; optional at run time. -->
     <dependency>
       <groupId>org.jspecify</groupId>

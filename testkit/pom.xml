@@ -14,6 +14,11 @@
   <description>Conformance contracts, simulated cluster and history checkers</description>
 
   <dependencies>
+    <!-- Starts child JVMs and memcached. -->
+    <dependency>
+      <groupId>io.leasehold</groupId>
+      <artifactId>leasehold-test-support</artifactId>
+    </dependency>
     <!-- What the contracts are about. -->
     <dependency>
       <groupId>io.leasehold</groupId>

@@ -8,14 +8,15 @@ choose_module() {
   build_module=$1
   case $1 in
     tools) build_modules=(rdma-core lease tools) ;;
-    simulation | trials) build_modules=(rdma-core testkit lease structures "$1") ;;
-    attack) build_modules=(rdma-core testkit lease structures examples attack) ;;
+    verification/attack) build_modules=(test-support rdma-core testkit lease structures examples "$1") ;;
+    verification/*) build_modules=(test-support rdma-core testkit lease structures "$1") ;;
+    benchmarks) build_modules=(test-support rdma-core lease structures "$1") ;;
     *) build_modules=(rdma-core lease structures "$1") ;;
   esac
   class_path_file=$root/$build_module/target/classpath
   build_state=$root/target/leasehold
-  build_stamp=$build_state/built-$build_module
-  build_log=$build_state/build-$build_module.log
+  build_stamp=$build_state/built-${build_module##*/}
+  build_log=$build_state/build-${build_module##*/}.log
   build_wait_seconds=600
 }
 

@@ -3,6 +3,7 @@ import org.jspecify.annotations.NullMarked;
 /// Contracts that every provider must pass, a simulated cluster, and checkers of histories.
 @NullMarked
 module io.leasehold.testkit {
+    requires io.leasehold.testsupport;
     requires org.assertj.core;
     requires org.junit.platform.launcher;
     requires static transitive org.jspecify;

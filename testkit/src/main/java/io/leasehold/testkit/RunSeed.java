@@ -1,5 +1,6 @@
 package io.leasehold.testkit;
 
+import io.leasehold.testsupport.Tier;
 import java.util.SplittableRandom;
 import net.jqwik.api.lifecycle.AddLifecycleHook;
 import net.jqwik.api.lifecycle.AroundPropertyHook;
@@ -13,11 +14,11 @@ import org.junit.jupiter.api.extension.TestExecutionExceptionHandler;
 
 /// The seed of everything random in this run of the tests that does not come from jqwik.
 ///
-/// It is another in each run unless the system property `leasehold.seed` sets it. A test class that is [Reported] names it with each
-/// failure.
+/// It is another in each run unless the system property `leasehold.seed` sets it, or `leasehold.tier` is `quick`. A test class that is
+/// [Reported] names it with each failure.
 public final class RunSeed implements TestExecutionExceptionHandler, AroundPropertyHook {
     private static final String PROPERTY = "leasehold.seed";
-    private static final long VALUE = Long.getLong(PROPERTY, new SplittableRandom().nextLong(1_000_000_000_000L));
+    private static final long VALUE = Tier.of(Tier.QUICK_SEED, Long.getLong(PROPERTY, new SplittableRandom().nextLong(1_000_000_000_000L)));
 
     /// The extension; JUnit and jqwik create it.
     public RunSeed() {

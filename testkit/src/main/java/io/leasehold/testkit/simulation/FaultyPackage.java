@@ -1,5 +1,7 @@
 package io.leasehold.testkit.simulation;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -8,6 +10,9 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.platform.engine.DiscoverySelector;
 import org.junit.platform.engine.discovery.DiscoverySelectors;
@@ -18,7 +23,8 @@ import org.junit.platform.launcher.core.LauncherFactory;
 import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
 import org.junit.platform.launcher.listeners.TestExecutionSummary;
 
-/// Loads the classes of one package anew, with faults planted in them: what has those classes from here is wrong, and nobody else.
+/// Loads the classes of one package and its subpackages anew, with faults planted in them: what has those classes from here is wrong,
+/// and nobody else.
 ///
 /// So a test can be run on a library that behaves as others have published it, to show that it would notice.
 public final class FaultyPackage extends ClassLoader {
@@ -44,6 +50,19 @@ public final class FaultyPackage extends ClassLoader {
             }
             faulty.put(fault.type(), classFile.transformClass(classFile.parse(before), fault.transform()));
         }
+    }
+
+    /// Asserts that a test passes without `faults`, and that with them it fails as expected. Any failure would not do, since a linkage
+    /// error is one too.
+    ///
+    /// @param neighbour a class of the package
+    /// @param expected a regular expression that must be found in a failure or its causes, each as its `toString()`
+    public static void assertDetects(Class<?> neighbour, List<PlantedFault> faults, Class<?> test, String method, String expected) {
+        assertThat(new FaultyPackage(neighbour, List.of()).failures(test, method)).as("failures of %s without a fault", method).isEmpty();
+        List<Throwable> failures = new FaultyPackage(neighbour, faults).failures(test, method).stream()
+                .flatMap(failure -> Stream.iterate(failure, Objects::nonNull, Throwable::getCause)).toList();
+        assertThat(failures).as("failures of %s with the fault", method).noneMatch(LinkageError.class::isInstance)
+                .map(Throwable::toString).anyMatch(Pattern.compile(expected, Pattern.DOTALL).asPredicate(), expected);
     }
 
     /// Runs one test method of the package, with all its arguments.
@@ -76,7 +95,7 @@ public final class FaultyPackage extends ClassLoader {
 
     @Override
     protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
-        if (!name.startsWith(prefix) || name.indexOf('.', prefix.length()) >= 0) {
+        if (!name.startsWith(prefix)) {
             return super.loadClass(name, resolve);
         }
         synchronized (getClassLoadingLock(name)) {

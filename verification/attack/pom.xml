@@ -7,22 +7,42 @@
     <groupId>io.leasehold</groupId>
     <artifactId>leasehold-parent</artifactId>
     <version>0.1.0-SNAPSHOT</version>
+    <relativePath>../../pom.xml</relativePath>
   </parent>
 
-  <artifactId>leasehold-simulation</artifactId>
-  <name>Leasehold simulation</name>
-  <description>Scenarios for whole clusters in virtual time, from a seed</description>
+  <artifactId>leasehold-attack</artifactId>
+  <name>Leasehold attack</name>
+  <description>Hostile clients and a fuzzer; never shipped. Run: bin/leasehold attack, bin/leasehold fuzz</description>
+
+  <!-- Versions stand here and not in the parent: who builds only the examples fetches none of this. -->
+  <properties>
+    <jazzer.version>0.30.0</jazzer.version>
+    <picocli.version>4.7.7</picocli.version>
+  </properties>
 
   <dependencies>
-    <!-- What is simulated, unchanged. -->
+    <!-- What is attacked, down to package-private decoders: this module has no descriptor, and packages of the same names. -->
     <dependency>
       <groupId>io.leasehold</groupId>
-      <artifactId>leasehold-structures</artifactId>
+      <artifactId>leasehold-examples</artifactId>
+      <version>${project.version}</version>
     </dependency>
-    <!-- The simulation itself, and the checkers of histories. -->
+    <!-- Devices that lie, to show that an attack bites. -->
     <dependency>
       <groupId>io.leasehold</groupId>
       <artifactId>leasehold-testkit</artifactId>
+    </dependency>
+    <!-- Inputs guided by coverage: libFuzzer for the JVM. -->
+    <dependency>
+      <groupId>com.code-intelligence</groupId>
+      <artifactId>jazzer</artifactId>
+      <version>${jazzer.version}</version>
+    </dependency>
+    <!-- Arguments: options, checked and explained. -->
+    <dependency>
+      <groupId>info.picocli</groupId>
+      <artifactId>picocli</artifactId>
+      <version>${picocli.version}</version>
     </dependency>
     <!-- @NullMarked and @Nullable in signatures; optional at run time. -->
     <dependency>
@@ -33,12 +53,6 @@
     <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <!-- Assertions whose failure messages say what differs. -->
-    <dependency>
-      <groupId>org.assertj</groupId>
-      <artifactId>assertj-core</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>

@@ -1,6 +1,7 @@
 package io.leasehold.checks;
 
 import com.google.common.base.Splitter;
+import io.leasehold.testsupport.Jvm;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -13,8 +14,8 @@ import java.util.stream.Stream;
 final class Project {
     /// Tests run in the directory of their module.
     static final Path MODULE = Path.of("").toAbsolutePath();
-    static final Path ROOT = MODULE.getParent();
-    static final String CLASS_PATH = System.getProperty("surefire.test.class.path", System.getProperty("java.class.path"));
+    static final Path ROOT = MODULE.getParent().getParent();
+    static final String CLASS_PATH = Jvm.CLASS_PATH;
     /// The class path without Leasehold's own modules.
     static final List<String> LIBRARIES = Splitter.on(File.pathSeparator).splitToStream(CLASS_PATH)
             .filter(entry -> entry.endsWith(".jar") && !Path.of(entry).getFileName().toString().startsWith("leasehold-")).toList();

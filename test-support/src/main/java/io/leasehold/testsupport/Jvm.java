@@ -1,0 +1,89 @@
+package io.leasehold.testsupport;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/// Builds the command of a child JVM, which gets the JDK, the class path and the [Tier] of this one, and native access. Not thread-safe.
+public final class Jvm {
+    /// Surefire starts its JVMs from a jar that holds only a manifest, and tells the real class path by a property of its own.
+    public static final String CLASS_PATH = System.getProperty("surefire.test.class.path", System.getProperty("java.class.path"));
+
+    private final String mainClass;
+    private final List<String> options = new ArrayList<>();
+    private final List<String> arguments = new ArrayList<>();
+    private String classPath = CLASS_PATH;
+
+    private Jvm(String mainClass) {
+        this.mainClass = mainClass;
+    }
+
+    /// A JVM that runs `main`.
+    public static Jvm of(Class<?> main) {
+        return of(main.getName());
+    }
+
+    /// A JVM that runs the class of this name.
+    public static Jvm of(String mainClass) {
+        return new Jvm(mainClass);
+    }
+
+    /// Adds options for `java`.
+    public Jvm options(String... more) {
+        return options(List.of(more));
+    }
+
+    /// Adds options for `java`.
+    public Jvm options(List<String> more) {
+        options.addAll(more);
+        return this;
+    }
+
+    /// For a JVM that lives for seconds, in which the optimising compiler and a parallel collector cost more than they gain.
+    public Jvm shortLived() {
+        return options("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC");
+    }
+
+    /// Sets another class path than [#CLASS_PATH].
+    public Jvm classPath(String path) {
+        classPath = path;
+        return this;
+    }
+
+    /// Adds arguments for the main class.
+    public Jvm arguments(String... more) {
+        return arguments(List.of(more));
+    }
+
+    /// Adds arguments for the main class, each as its `toString()`.
+    public Jvm arguments(List<?> more) {
+        more.forEach(argument -> arguments.add(argument.toString()));
+        return this;
+    }
+
+    /// The command, for callers that put another program in front of it.
+    public List<String> command() {
+        List<String> command = new ArrayList<>(List.of(tool("java"), "--enable-native-access=ALL-UNNAMED",
+                "-D" + Tier.PROPERTY + "=" + Tier.NAME));
+        command.addAll(options);
+        command.addAll(List.of("-cp", classPath, mainClass));
+        command.addAll(arguments);
+        return command;
+    }
+
+    /// A builder for the command, for callers that redirect its streams.
+    public ProcessBuilder builder() {
+        return new ProcessBuilder(command());
+    }
+
+    /// Starts it with pipes for its standard input and output. It shares the standard error of this process.
+    public Process start() throws IOException {
+        return builder().redirectError(ProcessBuilder.Redirect.INHERIT).start();
+    }
+
+    /// The path of a program of this JDK, such as `jcmd`.
+    public static String tool(String name) {
+        return Path.of(System.getProperty("java.home"), "bin", name).toString();
+    }
+}
