@@ -136,6 +136,9 @@
             <compilerArgs>
               <arg>-Xlint:all,-processing,-requires-automatic</arg>
               <arg>-Werror</arg>
+              <!-- Each javac lives for seconds, too short to gain from the optimising compiler. -->
+              <arg>-J-XX:TieredStopAtLevel=1</arg>
+              <arg>-J-XX:+UseSerialGC</arg>
             </compilerArgs>
             <!-- Tests compile as they run: on the class path. Main code is compiled as modules all the same. -->
             <useModulePath>false</useModulePath>
