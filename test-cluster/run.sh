@@ -33,12 +33,12 @@ java_options=(-Xmx512m -XX:+UseSerialGC)
 find_class() {
   local path=${1//.//}.java found
   [[ "$1" =~ ^[A-Za-z_][A-Za-z0-9_.]*$ ]] || refuse "'$1' is no name of a class"
-  found=$(cd "$root" && find ./*/src/main/java ./*/src/test/java -path "*/$path" 2>/dev/null | sort)
+  found=$(cd "$root" && find {.,./verification}/*/src/{main,test}/java -path "*/$path" 2>/dev/null | sort)
   [[ -n "$found" ]] || refuse "there is no class '$1'; examples are: $(example_names | paste -sd ' ')"
   [[ "$(wc -l <<<"$found")" = 1 ]] || refuse "which one? $(paste -sd ' ' <<<"$found"); name it with its package"
   found=${found#./}
-  class_module=${found%%/*}
-  class_kind=$(cut -d/ -f3 <<<"$found")
+  class_module=${found%%/src/*}
+  class_kind=$(cut -d/ -f1 <<<"${found#*/src/}")
   class_name=${found#*/java/}
   class_name=${class_name%.java}
   class_name=${class_name//\//.}

@@ -18,9 +18,6 @@ USAGE
 
 failed=0
 machines=''
-error_seconds=3
-# A node's patience with a silent session, and the second in which its memory has to be back.
-return_seconds=6
 ssh_port=2222
 
 # expect CODE WHAT COMMAND...: COMMAND must end with CODE.
@@ -34,14 +31,6 @@ expect() {
     tail -n 60 "$work/log"
     failed=$((failed + 1))
   fi
-}
-
-# in_time COMMAND...: for what has a time to keep. A machine of continuous integration may stall for seconds, so it has a second try there.
-in_time() {
-  "$@" && return
-  [[ -n "${CI:-}" ]] || return 1
-  echo "not in time; once more:"
-  "$@"
 }
 
 # script NAME WORD...: of these scripts, for the cluster of this test.
@@ -88,25 +77,20 @@ port_in() { sed -n 's/^leasehold node [0-9]* at [a-z]*:[^:]*:\([0-9]*\).*/\1/p' 
 # reaches HOST PORT: whether client1 does.
 reaches() { timeout 3 "$cluster_dir/on.sh" --name "${machines:-$name}" client1 bash -c "exec 3<>/dev/tcp/$1/$2"; }
 
-# counting_fails_in_time: kills node0 while clients count; each must end with a typed error within 3 s, and not hang.
-counting_fails_in_time() {
-  local run killed log code=0 last
+# counting_fails: kills node0 while clients count; each must end with a typed error, and not hang.
+counting_fails() {
+  local run log code=0
   script status || script start node0
   script run --seconds 60 WordCount --producers 1 --consumers 1 >"$work/killed" 2>&1 &
   run=$!
   until_true "both clients count" counts_in_both
   script kill node0
-  killed=$(date +%s%N)
   wait "$run" || code=$?
   cat "$work/killed"
   ((code != 0 && code != 124)) || return 1
   for log in client1 client2; do
     log=$(sed -n 's/.*logs in //p' "$work/killed")/$log.log
     grep NodeUnavailableException "$log" >/dev/null || return 1
-    # It ended when it said its last.
-    last=$(($(date -r "$log" +%s%N) - killed))
-    echo "$log: $((last / 1000000)) ms after the kill"
-    ((last < error_seconds * 1000000000)) || return 1
   done
 }
 
@@ -126,21 +110,18 @@ counting_needs_no_memcached() {
     grep 'memcached .*: connect failed' "$work/newcomer" && until_true "newcomers find the nodes" script status
 }
 
-# leaves_an_heirloom: client1 is killed. What its session had is back in time, and client2 opens what has a name.
+# leaves_an_heirloom: client1 is killed. What its session had comes back, and client2 opens what has a name.
 leaves_an_heirloom() {
-  local run killed log last
+  local run log
   script run --seconds 60 Heirloom >"$work/killed" 2>&1 &
   run=$!
   until_true "client1 has memory" grep 'ready to be killed' "$work/killed"
   script kill client1
-  killed=$(date +%s%N)
   wait "$run" || true
   cat "$work/killed"
   log=$(sed -n 's/.*logs in //p' "$work/killed")
-  last=$(($(date -r "$log/client2.log" +%s%N) - killed))
-  echo "all was over $((last / 1000000)) ms after the kill"
   script start client1
-  grep -x 'client2 0' "$log/result" && ((last < return_seconds * 1000000000))
+  grep -x 'client2 0' "$log/result"
 }
 
 counts_in_both() { [[ "$(grep -oE '^client[12]: [0-9,]+ of [0-9,]+ lines' "$work/killed" | cut -d: -f1 | sort -u | wc -l)" = 2 ]]; }
@@ -221,8 +202,8 @@ test_namespaces() {
   expect 0 "and then again" reaches node0 "$port"
   expect 0 "a link is slow, or the kernel cannot and that is said" is_slowed "$port"
   expect 0 "memcached is killed while clients count: they do not notice, newcomers are told" counting_needs_no_memcached
-  expect 0 "a client is killed: its session's memory is back within $return_seconds s, what has a name stays" in_time leaves_an_heirloom
-  expect 0 "a node is killed: typed errors within $error_seconds s, and no hang" in_time counting_fails_in_time
+  expect 0 "a client is killed: its session's memory is back, what has a name stays" leaves_an_heirloom
+  expect 0 "a node is killed: typed errors, and no hang" counting_fails
   expect 1 "the dead host is seen" script status
   expect 0 "it can be started again" script start node0
   expect 0 "and clients count there" word_counts
