@@ -38,7 +38,7 @@ final class ArchitectureTest {
 
     private static final JavaClasses CLASSES =
             new ClassFileImporter().withImportOption(new ImportOption.DoNotIncludeTests())
-                    .withImportOption(location -> !location.contains("-tests.jar")).importPackages("io.leasehold");
+                    .withImportOption(location -> !location.contains("-tests.jar")).importPackages(CLASSES_MIN.keySet());
 
     @Test
     void rulesSeeEveryModule() {
