@@ -20,7 +20,12 @@ final class Backoff {
 
     /// The wait of the given round, counted from 1.
     static long nanos(RandomGenerator random, int round) {
-        long bound = Math.min(NANOS_MAX, NANOS_MIN << Math.min(round, 20));
+        return nanos(random, round, NANOS_MIN, NANOS_MAX);
+    }
+
+    /// Returns a random wait in the upper half of a bound that starts at `firstNanos` and doubles up to `limitNanos`.
+    static long nanos(RandomGenerator random, int doublings, long firstNanos, long limitNanos) {
+        long bound = Math.min(limitNanos, firstNanos << Math.min(doublings, 20));
         return bound / 2 + random.nextLong(bound / 2 + 1);
     }
 

@@ -38,9 +38,9 @@ final class DirectoryRange {
     ///
     /// @return for each whether it was this that ended the last way to it
     /// @throws StaleAccess if a right has ended
-    boolean[] flip(long header, Deadline deadline, HeldSubtable... olds) {
+    boolean[] flip(long header, RetryBudget budget, HeldSubtable... olds) {
         boolean[] ledHere = new boolean[olds.length];
-        try (Exclusive right = memory.exclusive(root.depthAddress(), root.directoryBytes(), deadline.remaining());
+        try (Exclusive right = memory.exclusive(root.depthAddress(), root.directoryBytes(), budget.remaining());
                 Access access = memory.access()) {
             int directoryDepth = directoryDepth(access);
             if (directoryDepth < HeaderWord.nextDepth(header)) {

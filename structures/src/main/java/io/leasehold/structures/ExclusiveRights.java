@@ -37,7 +37,7 @@ final class ExclusiveRights {
     /// See [Memory#exclusive].
     Exclusive acquire(long address, long lengthBytes, Duration patience) {
         RemoteAddress start = LeasedMemory.unpack(address);
-        Deadline deadline = new Deadline(clock, "acquire", patience);
+        RetryBudget budget = new RetryBudget(clock, "acquire", patience);
         Semaphore turn = turns.computeIfAbsent(address, _ -> new Semaphore(1, true));
         if (!Uninterruptibles.tryAcquireUninterruptibly(turn, patience)) {
             throw LeaseConflictException.of("other threads of this client held the exclusive right to " + start
@@ -45,7 +45,7 @@ final class ExclusiveRights {
         }
         try {
             LeaseRequest request = new LeaseRequest(start, lengthBytes, Set.of(AccessRight.READ, AccessRight.WRITE), LeaseMode.EXCLUSIVE,
-                    terms.exclusiveTerm(), terms.exclusiveLife(), deadline.remaining(), true);
+                    terms.exclusiveTerm(), terms.exclusiveLife(), budget.remaining(), true);
             return new LeasedExclusive(heap.acquire(request), session.batch(), address, turn);
         } catch (RuntimeException | Error e) {
             turn.release();

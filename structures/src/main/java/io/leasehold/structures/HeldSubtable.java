@@ -90,7 +90,7 @@ final class HeldSubtable implements AutoCloseable {
     }
 
     /// Sets the F bit in every slot.
-    void freeze(Access access, Deadline deadline) {
+    void freeze(Access access, RetryBudget budget) {
         int[] open = new int[words.length];
         int count = 0;
         for (int i = 0; i < words.length; i++) {
@@ -121,7 +121,7 @@ final class HeldSubtable implements AutoCloseable {
             }
             count = stillOpen;
             if (count > 0) {
-                deadline.retry("freeze", null);
+                budget.retry("freeze", null);
             }
         }
     }

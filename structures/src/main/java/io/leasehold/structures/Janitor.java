@@ -46,13 +46,13 @@ final class Janitor {
     ///
     /// @return how many entries were removed, or [#NOT_NOW]
     long round() {
-        Deadline deadline = context.deadline("cleaning");
+        RetryBudget budget = context.budget("cleaning");
         try {
             if (!isDue()) {
                 return NOT_NOW;
             }
             try (Exclusive role = memory.exclusive(root().janitorAddress(), MapRoot.JANITOR_BYTES, Duration.ZERO)) {
-                return isDue() ? round(role, deadline) : NOT_NOW;
+                return isDue() ? round(role, budget) : NOT_NOW;
             }
         } catch (StaleAccess | LeaseConflictException e) {
             return NOT_NOW;
@@ -77,14 +77,14 @@ final class Janitor {
         }
     }
 
-    private long round(Exclusive role, Deadline deadline) {
+    private long round(Exclusive role, RetryBudget budget) {
         role.writeWord(root().janitorDueAddress(), context.expiry().now() + pauseNanos);
         long cursor = word(root().janitorAddress());
         long removed = 0;
         int slots = 0;
         do {
             long suffix = suffix(cursor);
-            removed += retrying(deadline, () -> clean(suffix, deadline));
+            removed += retrying(budget, () -> clean(suffix, budget));
             cursor = behindSubtable(cursor);
             role.writeWord(root().janitorAddress(), cursor);
             slots += context.shape().slots();
@@ -106,25 +106,25 @@ final class Janitor {
     ///
     /// @return the cursor of the next subtable
     long sample(long cursor) {
-        Deadline deadline = context.deadline("cleaning");
-        retrying(deadline, () -> clean(suffix(cursor), deadline));
+        RetryBudget budget = context.budget("cleaning");
+        retrying(budget, () -> clean(suffix(cursor), budget));
         return behindSubtable(cursor);
     }
 
     /// An idle handle holds no leases, and an access has to start over after it acquires one.
-    private static long retrying(Deadline deadline, LongSupplier step) {
+    private static long retrying(RetryBudget budget, LongSupplier step) {
         while (true) {
             try {
                 return step.getAsLong();
             } catch (StaleAccess e) {
-                deadline.retry("cleaning", e);
+                budget.retry("cleaning", e);
             }
         }
     }
 
     /// Whether the root shows that the map has had entries that expire: only then does a client set the due time.
     boolean isAnnounced() {
-        return retrying(context.deadline("cleaning"), () -> word(root().janitorDueAddress())) != 0;
+        return retrying(context.budget("cleaning"), () -> word(root().janitorDueAddress())) != 0;
     }
 
     /// Makes a round due, unless a client has set the due time before.
@@ -137,10 +137,10 @@ final class Janitor {
     }
 
     /// Removes what has expired in the subtable with the keys of `suffix`.
-    private long clean(long suffix, Deadline deadline) {
+    private long clean(long suffix, RetryBudget budget) {
         long removed = 0;
         try (Access access = memory.access()) {
-            subtable.read(access, suffix, deadline);
+            subtable.read(access, suffix, budget);
             int position = 0;
             while (position < subtable.words().length) {
                 int count = 0;
@@ -155,7 +155,7 @@ final class Janitor {
         }
         for (long i = 0; i < removed; i++) {
             if (resizer.looksAround()) {
-                resizer.mergeAround(suffix, deadline);
+                resizer.mergeAround(suffix, budget);
                 break;
             }
         }

@@ -83,7 +83,7 @@ final class JanitorSchedule {
             isAnnounced = true;
             return;
         }
-        long count = context.counters().count(context.deadline("cleaning"));
+        long count = context.counters().count(context.budget("cleaning"));
         boolean isNew = count != sampledCount || (count > 0 && ticksPerCheck < TICKS_PER_CHECK_MAX);
         if (isNew || ++checksSinceSample >= CHECKS_PER_SAMPLE) {
             cursor = janitor.sample(cursor);

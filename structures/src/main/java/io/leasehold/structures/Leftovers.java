@@ -60,7 +60,7 @@ final class Leftovers {
     }
 
     private void search(long timeoutNanos) {
-        Restarts restarts = new Restarts(segments.memory, "search for elements to hand out again", timeoutNanos);
+        RetryBudget budget = new RetryBudget(segments.memory.clock(), "search for elements to hand out again", timeoutNanos);
         try (Access access = segments.memory.access()) {
             while (true) {
                 try {
@@ -68,7 +68,7 @@ final class Leftovers {
                     searchFromFirst(access);
                     return;
                 } catch (StaleAccess | OutcomeUnknownException e) {
-                    restarts.again(e);
+                    budget.restart(segments.memory, e);
                     access.restart();
                 }
             }

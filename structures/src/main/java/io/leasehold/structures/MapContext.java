@@ -31,7 +31,7 @@ record MapContext<K, V>(String name, Memory memory, MapOptions options, MapCodec
     }
 
     /// Starts the time of an operation.
-    Deadline deadline(String operation) {
-        return new Deadline(memory.clock(), operation + " of map '" + name + "'", options.timeout());
+    RetryBudget budget(String operation) {
+        return new RetryBudget(memory.clock(), operation + " of map '" + name + "'", options.timeout());
     }
 }

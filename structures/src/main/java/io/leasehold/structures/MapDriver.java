@@ -22,8 +22,6 @@ final class MapDriver<K, V> {
     private static final int FREE_ROUNDS = 16;
     /// Doorbells after which the timeout starts. An operation without retries needs no more, and so never reads the clock for it.
     private static final int UNTIMED_ROUNDS = 5;
-    private static final long PAUSE_NANOS_MIN = 2_000;
-    private static final int PAUSE_DOUBLINGS_MAX = 8;
     /// Pauses that a split may take, about 3 ms in all, before whoever waits for it looks whether its owner lives.
     private static final int PATIENT_PAUSES = 12;
 
@@ -239,7 +237,7 @@ final class MapDriver<K, V> {
         private int rounds;
         private int pauses;
         private boolean hasLookedAgain;
-        private @Nullable Deadline deadline;
+        private @Nullable RetryBudget budget;
         private @Nullable RuntimeException failure;
 
         void start(String newName, Run newLeader) {
@@ -336,9 +334,9 @@ final class MapDriver<K, V> {
                 if (more) {
                     splitOrWait();
                     if (++rounds > FREE_ROUNDS) {
-                        deadline().retry(phase(), null);
+                        budget().retry(phase(), null);
                     } else if (rounds == UNTIMED_ROUNDS) {
-                        deadline();
+                        budget();
                     }
                 }
                 return more;
@@ -372,7 +370,7 @@ final class MapDriver<K, V> {
             }
             access = null;
             refused = null;
-            deadline = null;
+            budget = null;
             failure = null;
             leader = this;
             try {
@@ -391,20 +389,20 @@ final class MapDriver<K, V> {
         private void mergeNowAndThen() {
             for (int i = 0; i < count; i++) {
                 if (operations.get(i).hasEmptied() && resizer.looksAround()) {
-                    resizer.mergeAround(operations.get(i).hash(), context.deadline("merge"));
+                    resizer.mergeAround(operations.get(i).hash(), context.budget("merge"));
                     return;
                 }
             }
         }
 
-        private Deadline deadline() {
+        private RetryBudget budget() {
             if (leader != this) {
-                return leader.deadline();
+                return leader.budget();
             }
-            if (deadline == null) {
-                deadline = context.deadline(name);
+            if (budget == null) {
+                budget = context.budget(name);
             }
-            return deadline;
+            return budget;
         }
 
         private String phase() {
@@ -472,7 +470,7 @@ final class MapDriver<K, V> {
             for (int i = 0; i < count && doubt == null && !(failed instanceof OutcomeUnknownException); i++) {
                 doubt = operations.get(i).doubt();
             }
-            return Restarts.unlessInDoubt(failed, doubt);
+            return RetryBudget.unlessInDoubt(failed, doubt);
         }
 
         private void addSteps() {
@@ -534,7 +532,7 @@ final class MapDriver<K, V> {
             }
             access().restart();
             if (more) {
-                deadline().retry(phase(), cause);
+                budget().retry(phase(), cause);
             }
             return more;
         }
@@ -558,11 +556,11 @@ final class MapDriver<K, V> {
                 }
             }
             if (full != null) {
-                if (!resizer.split(full.hash(), full.subtable(), deadline())) {
+                if (!resizer.split(full.hash(), full.subtable(), budget())) {
                     pause();
                 }
             } else if (waiting != null && pauses >= PATIENT_PAUSES) {
-                resizer.finish(waiting.hash(), waiting.subtable(), deadline());
+                resizer.finish(waiting.hash(), waiting.subtable(), budget());
                 pauses = 0;
             } else if (waiting != null || isRival) {
                 pause();
@@ -570,8 +568,7 @@ final class MapDriver<K, V> {
         }
 
         private void pause() {
-            long most = PAUSE_NANOS_MIN << Math.min(pauses++, PAUSE_DOUBLINGS_MAX);
-            context.memory().pause(most / 2 + context.memory().random().nextLong(most / 2 + 1));
+            RetryBudget.pauseForRival(context.memory(), pauses++);
         }
     }
 }

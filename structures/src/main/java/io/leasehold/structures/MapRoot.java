@@ -65,13 +65,13 @@ record MapRoot(long address, int seed, SubtableShape shape, int maxDepth) {
     static MapRoot open(Memory memory, MapOptions options, String keyCodec, String valueCodec) {
         checkName(keyCodec);
         checkName(valueCodec);
-        Deadline deadline = new Deadline(memory.clock(), "opening of a map", options.timeout());
+        RetryBudget budget = new RetryBudget(memory.clock(), "opening of a map", options.timeout());
         try (Access access = memory.access()) {
-            if (magic(memory, access, deadline) == 0) {
-                create(memory, options, keyCodec, valueCodec, deadline);
+            if (magic(memory, access, budget) == 0) {
+                create(memory, options, keyCodec, valueCodec, budget);
             }
             // Read after the magic, which is written after all that is read here.
-            MemorySegment header = header(memory, access, deadline);
+            MemorySegment header = header(memory, access, budget);
             if (header.get(LONG, 0) != MAGIC) {
                 throw new IllegalArgumentException("there is no map of this format here: its first word is 0x"
                         + Long.toHexString(header.get(LONG, 0)) + ", not 0x" + Long.toHexString(MAGIC));
@@ -127,7 +127,7 @@ record MapRoot(long address, int seed, SubtableShape shape, int maxDepth) {
         return (entry & BLOCK_MASK) * Memory.GRANULE;
     }
 
-    private static void create(Memory memory, MapOptions options, String keyCodec, String valueCodec, Deadline deadline) {
+    private static void create(Memory memory, MapOptions options, String keyCodec, String valueCodec, RetryBudget budget) {
         long bytes = bytes(options.maxDepth());
         if (memory.rootBytes() < bytes) {
             throw new IllegalArgumentException("a directory of depth " + options.maxDepth() + " takes a root of " + bytes
@@ -135,9 +135,9 @@ record MapRoot(long address, int seed, SubtableShape shape, int maxDepth) {
         }
         SubtableShape shape = new SubtableShape(options.groupsPerSubtable());
         while (true) {
-            try (Exclusive exclusive = memory.exclusive(memory.root(), bytes, deadline.remaining());
+            try (Exclusive exclusive = memory.exclusive(memory.root(), bytes, budget.remaining());
                     Access access = memory.access()) {
-                if (magic(memory, access, deadline) != 0) {
+                if (magic(memory, access, budget) != 0) {
                     return;
                 }
                 long subtable = firstSubtable(memory, access, shape);
@@ -154,7 +154,7 @@ record MapRoot(long address, int seed, SubtableShape shape, int maxDepth) {
                 return;
             } catch (StaleAccess e) {
                 // Whoever was faster has made the map, or it is made again from the start.
-                deadline.retry("create", e);
+                budget.retry("create", e);
             }
         }
     }
@@ -171,11 +171,11 @@ record MapRoot(long address, int seed, SubtableShape shape, int maxDepth) {
         return address;
     }
 
-    private static long magic(Memory memory, Access access, Deadline deadline) {
-        return header(memory, access, deadline).get(LONG, 0);
+    private static long magic(Memory memory, Access access, RetryBudget budget) {
+        return header(memory, access, budget).get(LONG, 0);
     }
 
-    private static MemorySegment header(Memory memory, Access access, Deadline deadline) {
+    private static MemorySegment header(Memory memory, Access access, RetryBudget budget) {
         while (true) {
             try {
                 access.next();
@@ -184,7 +184,7 @@ record MapRoot(long address, int seed, SubtableShape shape, int maxDepth) {
                 return access.data(position);
             } catch (StaleAccess e) {
                 access.restart();
-                deadline.retry("read the root", e);
+                budget.retry("read the root", e);
             }
         }
     }

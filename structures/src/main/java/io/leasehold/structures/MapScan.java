@@ -66,26 +66,26 @@ final class MapScan<K, V> {
     /// The next entries; none if there are no more.
     List<Found<K, V>> next() {
         List<Found<K, V>> group = new ArrayList<>(GROUP);
-        Deadline deadline = context.deadline("iteration");
+        RetryBudget budget = context.budget("iteration");
         while (group.isEmpty() && !ahead.isEmpty()) {
             try (Access access = since == null ? context.memory().access() : context.memory().access(since)) {
                 if (since == null) {
-                    readSubtable(access, deadline);
+                    readSubtable(access, budget);
                 }
                 readGroup(access, group);
             } catch (StaleAccess e) {
                 since = null;
                 group.clear();
                 patience = 1;
-                deadline.retry("iteration", e);
+                budget.retry("iteration", e);
             }
         }
         return group;
     }
 
     /// Reads the subtable of the first part, which becomes as deep as the subtable is.
-    private void readSubtable(Access access, Deadline deadline) {
-        subtable.read(access, part().suffix(), deadline);
+    private void readSubtable(Access access, RetryBudget budget) {
+        subtable.read(access, part().suffix(), budget);
         narrow(subtable.depth());
         sort();
         since = access.since() < 0 ? null : access.since();

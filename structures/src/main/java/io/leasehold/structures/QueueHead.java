@@ -72,10 +72,10 @@ final class QueueHead<E> {
     boolean take(int most, List<Taken<E>> harvest) {
         memory.requireWritable();
         // The wait for the lock counts towards the timeout.
-        Restarts restarts = new Restarts(memory, "taking an element", timeoutNanos);
+        RetryBudget budget = new RetryBudget(memory.clock(), "taking an element", timeoutNanos);
         lock.lock();
         try {
-            Operation operation = new Operation(Math.min(most, TAKE_MAX), harvest, restarts);
+            Operation operation = new Operation(Math.min(most, TAKE_MAX), harvest, budget);
             if (segments.shape.isAcknowledged()) {
                 operation.takeDue();
             }
@@ -91,7 +91,7 @@ final class QueueHead<E> {
         private final int most;
         private final int ahead;
         private final List<Taken<E>> harvest;
-        private final Restarts restarts;
+        private final RetryBudget budget;
         private final Turns.Race race = turns.begin();
         private final Taking<E> taking;
         private Cursor at = cursor;
@@ -101,12 +101,12 @@ final class QueueHead<E> {
         private boolean cameBack;
 
         /// @param harvest empty
-        Operation(int most, List<Taken<E>> harvest, Restarts restarts) {
-            this.restarts = restarts;
+        Operation(int most, List<Taken<E>> harvest, RetryBudget budget) {
+            this.budget = budget;
             this.most = most;
             this.harvest = harvest;
             ahead = Math.max(most, AHEAD_MIN);
-            taking = new Taking<>(segments, blocks, restarts, harvest);
+            taking = new Taking<>(segments, blocks, budget, harvest);
         }
 
         /// Takes an element that came back, if there is one.
@@ -117,7 +117,7 @@ final class QueueHead<E> {
                 if (!harvest.isEmpty()) {
                     return;
                 }
-                restarts.lostRace();
+                budget.lostRace();
                 place = segments.leftovers.pollDue(released, timeoutNanos);
             }
         }
@@ -132,7 +132,7 @@ final class QueueHead<E> {
                     } catch (StaleAccess e) {
                         at = Cursor.UNKNOWN;
                         if (harvest.isEmpty()) {
-                            restarts.again(e);
+                            budget.restart(memory, e);
                         }
                         access.restart();
                     }
@@ -207,7 +207,7 @@ final class QueueHead<E> {
             at = at.seen(seen, at.position);
             isFresh = true;
             if (!at.isSure) {
-                restarts.lostRace();
+                budget.lostRace();
             }
             boolean isEmpty = isVacant();
             if (isEmpty && cameBack) {

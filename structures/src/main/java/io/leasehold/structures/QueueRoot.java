@@ -14,7 +14,7 @@ final class QueueRoot {
     ///
     /// @throws IllegalArgumentException if the heap holds something else
     static QueueShape open(Memory memory, String name, QueueShape shape, Duration timeout) {
-        Restarts restarts = new Restarts(memory, "opening queue '" + name + "'", timeout.toNanos());
+        RetryBudget budget = new RetryBudget(memory.clock(), "opening queue '" + name + "'", timeout.toNanos());
         try (Access access = memory.access()) {
             while (true) {
                 try {
@@ -24,7 +24,7 @@ final class QueueRoot {
                     }
                     create(memory, access, shape, timeout);
                 } catch (StaleAccess e) {
-                    restarts.again(e);
+                    budget.restart(memory, e);
                     access.restart();
                 }
             }

@@ -31,8 +31,8 @@ final class QueueScan<E> {
         memory = segments.memory;
     }
 
-    Restarts restarts(String operation) {
-        return new Restarts(memory, operation, timeoutNanos);
+    RetryBudget budget(String operation) {
+        return new RetryBudget(memory.clock(), operation, timeoutNanos);
     }
 
     /// Before all elements that wait; one round trip.
@@ -61,18 +61,18 @@ final class QueueScan<E> {
     }
 
     private interface Look<T> {
-        T at(Access access, Restarts restarts);
+        T at(Access access, RetryBudget budget);
     }
 
     private <T> T look(String operation, Look<T> look) {
-        Restarts restarts = restarts(operation);
+        RetryBudget budget = budget(operation);
         try (Access access = memory.access()) {
             while (true) {
                 try {
-                    return look.at(access, restarts);
+                    return look.at(access, budget);
                 } catch (StaleAccess | OutOfBoundsException e) {
                     // Out of bounds: a block was recycled before its lease was granted (Protection.BLOCK).
-                    restarts.again(e);
+                    budget.restart(memory, e);
                     access.restart();
                 }
             }
@@ -94,14 +94,14 @@ final class QueueScan<E> {
 
     /// Whether nothing waited at some time during the call; two round trips.
     boolean isEmpty() {
-        return look("looking whether anything waits", (access, restarts) -> first(access, restarts) == null);
+        return look("looking whether anything waits", (access, budget) -> first(access, budget) == null);
     }
 
     /// The first element that waits, `null` if the queue was empty at some time during the call. Three round trips.
     @Nullable E peek() {
-        return look("peeking", (access, restarts) -> {
+        return look("peeking", (access, budget) -> {
             while (true) {
-                ElementPlace place = first(access, restarts);
+                ElementPlace place = first(access, budget);
                 if (place == null) {
                     return null;
                 }
@@ -109,12 +109,12 @@ final class QueueScan<E> {
                 if (!found.isEmpty()) {
                     return found.getFirst().element().value();
                 }
-                restarts.lostRace();
+                budget.lostRace();
             }
         });
     }
 
-    private @Nullable ElementPlace first(Access access, Restarts restarts) {
+    private @Nullable ElementPlace first(Access access, RetryBudget budget) {
         for (Segments.Place at = begin(access); at != null;) {
             SlotPage page = page(access, at);
             int first = page.waiting(at.position()).nextSetBit(0);
@@ -124,7 +124,7 @@ final class QueueScan<E> {
             int vacant = page.firstVacantAnywhere(at.position());
             // What was taken before it may have waited when it was read: the words of a page are not all of one time.
             if (at.position() < vacant && vacant < page.end) {
-                restarts.lostRace();
+                budget.lostRace();
                 at = new Segments.Place(page.segment, vacant);
             } else {
                 at = behind(access, page, at);
@@ -203,7 +203,7 @@ final class QueueScan<E> {
     /// @return whether this call did
     boolean remove(ElementPlace place) {
         return segments.shape.isAcknowledged() ? change(place, QueueSlot.hold(QueueSlot.TAKEN, 1, segments.nextTag()))
-                : new Removal(segments, place, restarts("removing an element")).remove();
+                : new Removal(segments, place, budget("removing an element")).remove();
     }
 
     /// Takes claimed elements out of the queue, all that are still their claimer's; two round trips.
@@ -250,7 +250,7 @@ final class QueueScan<E> {
     /// @return whether it was held as `place` says, or this very change had been tried before and was made
     /// @throws OutcomeUnknownException if that cannot be known
     boolean change(ElementPlace place, long to) {
-        Restarts restarts = restarts("changing a slot");
+        RetryBudget budget = budget("changing a slot");
         OutcomeUnknownException lost = null;
         try (Access access = memory.access()) {
             while (true) {
@@ -270,15 +270,15 @@ final class QueueScan<E> {
                     return isMade;
                 } catch (OutcomeUnknownException e) {
                     lost = e;
-                    restarts.again(e);
+                    budget.restart(memory, e);
                     access.restart();
                 } catch (StaleAccess e) {
-                    restarts.again(e);
+                    budget.restart(memory, e);
                     access.restart();
                 }
             }
         } catch (LeaseException | IllegalStateException e) {
-            throw Restarts.unlessInDoubt(e, lost);
+            throw RetryBudget.unlessInDoubt(e, lost);
         }
         if (lost != null) {
             throw lost;

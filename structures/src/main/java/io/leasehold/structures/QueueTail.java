@@ -58,10 +58,10 @@ final class QueueTail {
     /// @throws OutcomeUnknownException if it cannot be known whether the next ones that are not in the queue are in it
     boolean put(Outgoing<?> elements) {
         // The wait for the lock counts towards the timeout.
-        Restarts restarts = new Restarts(memory, "putting an element", timeoutNanos);
+        RetryBudget budget = new RetryBudget(memory.clock(), "putting an element", timeoutNanos);
         lock.lock();
         try {
-            return new Putting(elements, restarts).put();
+            return new Putting(elements, budget).put();
         } finally {
             lock.unlock();
             segments.recycle(timeoutNanos);
@@ -71,14 +71,14 @@ final class QueueTail {
     /// One call of [#put].
     private final class Putting {
         private final Outgoing<?> elements;
-        private final Restarts restarts;
+        private final RetryBudget budget;
         private final Turns.Race race = turns.begin();
         private Cursor at = cursor;
         /// Slots that are read behind one that another producer was quicker to fill.
         private int ahead = AHEAD_MIN;
 
-        Putting(Outgoing<?> elements, Restarts restarts) {
-            this.restarts = restarts;
+        Putting(Outgoing<?> elements, RetryBudget budget) {
+            this.budget = budget;
             this.elements = elements;
         }
 
@@ -91,7 +91,7 @@ final class QueueTail {
                     } catch (StaleAccess e) {
                         at = Cursor.UNKNOWN;
                         if (elements.left() > 0) {
-                            restarts.again(e);
+                            budget.restart(memory, e);
                         }
                         access.restart();
                     }
@@ -200,7 +200,7 @@ final class QueueTail {
 
         /// Asks until there is an answer, as long as the segment at the cursor is there.
         private boolean findOut(Access access, OutcomeUnknownException lost, BooleanSupplier question) {
-            Restarts attempts = new Restarts(memory, "finding out about lost answers", timeoutNanos);
+            RetryBudget attempts = new RetryBudget(memory.clock(), "finding out about lost answers", timeoutNanos);
             while (true) {
                 try {
                     access.restart();
@@ -209,7 +209,7 @@ final class QueueTail {
                     }
                     return question.getAsBoolean();
                 } catch (StaleAccess | OutcomeUnknownException e) {
-                    attempts.again(lost);
+                    attempts.restart(memory, lost);
                 } catch (LeaseException | IllegalStateException e) {
                     lost.addSuppressed(e);
                     break;

@@ -336,7 +336,7 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, AutoClose
     /// The number of entries: one round trip. Entries that have expired count until somebody has removed or replaced them.
     public long mappingCount() {
         janitor.checkSoon();
-        return context.counters().count(context.deadline("mappingCount"));
+        return context.counters().count(context.budget("mappingCount"));
     }
 
     @Override

@@ -217,10 +217,10 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
 
     /// What is only received comes back if this process dies before the caller has it.
     private @Nullable E receiveAndAcknowledge() {
-        Restarts restarts = scan.restarts("taking an element");
+        RetryBudget budget = scan.budget("taking an element");
         Delivery<E> delivery = receiveNow();
         while (delivery != null && !delivery.acknowledge()) {
-            restarts.lostRace();
+            budget.lostRace();
             delivery = receiveNow();
         }
         return delivery == null ? null : delivery.value();

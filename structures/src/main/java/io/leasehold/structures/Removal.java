@@ -18,16 +18,16 @@ final class Removal {
     private final Segments segments;
     private final SegmentLayout layout;
     private final ElementPlace place;
-    private final Restarts restarts;
+    private final RetryBudget budget;
     private final long mark;
     private final long taken;
     /// The word of the slot as it was seen last.
     private long hold;
 
-    Removal(Segments segments, ElementPlace place, Restarts restarts) {
+    Removal(Segments segments, ElementPlace place, RetryBudget budget) {
         this.segments = segments;
         this.place = place;
-        this.restarts = restarts;
+        this.budget = budget;
         layout = segments.layout;
         mark = newMark();
         taken = QueueSlot.hold(QueueSlot.TAKEN, 1, segments.nextTag());
@@ -55,12 +55,12 @@ final class Removal {
                     return hold == taken;
                 } catch (StaleAccess | OutcomeUnknownException e) {
                     lost = e instanceof OutcomeUnknownException unknown ? unknown : lost;
-                    restarts.again(e);
+                    budget.restart(segments.memory, e);
                     access.restart();
                 }
             }
         } catch (LeaseException | IllegalStateException e) {
-            throw Restarts.unlessInDoubt(e, lost);
+            throw RetryBudget.unlessInDoubt(e, lost);
         }
         if (lost != null) {
             throw lost;
@@ -77,10 +77,10 @@ final class Removal {
                 }
                 if (QueueSlot.isLeft(hold)) {
                     // Others remove here as well: the pauses decide.
-                    restarts.again(new StaleAccess("another client has marked the same element", null));
+                    budget.restart(segments.memory, new StaleAccess("another client has marked the same element", null));
                 }
             } else if (QueueSlot.isLeft(hold)) {
-                restarts.lostRace();
+                budget.lostRace();
             }
         }
     }
@@ -120,7 +120,7 @@ final class Removal {
                     if (swap(access, segment, position, page.hold(position), newMark()) == page.hold(position)) {
                         return true;
                     }
-                    restarts.lostRace();
+                    budget.lostRace();
                 }
             } else {
                 segment = segments.successor(access, segment);

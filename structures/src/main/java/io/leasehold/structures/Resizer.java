@@ -72,21 +72,21 @@ final class Resizer {
     ///
     /// @return whether to look again at once: not if another thread of this client is at it
     /// @throws CapacityException if the directory is as deep as it can be
-    boolean split(long hash, long subtable, Deadline deadline) {
-        return settle(hash, subtable, subtable, deadline);
+    boolean split(long hash, long subtable, RetryBudget budget) {
+        return settle(hash, subtable, subtable, budget);
     }
 
     /// Finishes what somebody has begun with `subtable`, if its owner has died.
-    void finish(long hash, long subtable, Deadline deadline) {
-        settle(hash, subtable, 0, deadline);
+    void finish(long hash, long subtable, RetryBudget budget) {
+        settle(hash, subtable, 0, budget);
     }
 
-    private boolean settle(long hash, long subtable, long full, Deadline deadline) {
+    private boolean settle(long hash, long subtable, long full, RetryBudget budget) {
         if (!underway.add(subtable)) {
             return false;
         }
         try {
-            settle(hash, full, deadline);
+            settle(hash, full, budget);
             return true;
         } finally {
             underway.remove(subtable);
@@ -94,18 +94,18 @@ final class Resizer {
     }
 
     /// @param full the subtable to split, 0 for none
-    private void settle(long hash, long full, Deadline deadline) {
+    private void settle(long hash, long full, RetryBudget budget) {
         while (true) {
             try {
-                long first = new Attempt(hash, deadline).settle(full);
+                long first = new Attempt(hash, budget).settle(full);
                 if (first < 0) {
                     return;
                 }
-                new Attempt(first, deadline).settle(0);
-                deadline.retry("finish another's", null);
+                new Attempt(first, budget).settle(0);
+                budget.retry("finish another's", null);
             } catch (StaleAccess | OutcomeUnknownException e) {
                 // What is in doubt is found out by looking again: each step can be taken twice.
-                deadline.retry("split", e);
+                budget.retry("split", e);
             }
         }
     }
@@ -118,11 +118,11 @@ final class Resizer {
 
     /// Merges the subtable of `hash` with its sibling if they are sparse, and what comes of it with its sibling, and so on. Gives
     /// up if somebody else is there, or something fails: it can wait.
-    void mergeAround(long hash, Deadline deadline) {
+    void mergeAround(long hash, RetryBudget budget) {
         long at = hash;
         try {
             for (int i = 0; i < MERGES_MAX; i++) {
-                Attempt attempt = new Attempt(at, deadline);
+                Attempt attempt = new Attempt(at, budget);
                 switch (attempt.sparse()) {
                     case DENSE -> {
                         return;
@@ -153,15 +153,15 @@ final class Resizer {
     /// One try, by one thread.
     private final class Attempt {
         private final long hash;
-        private final Deadline deadline;
+        private final RetryBudget budget;
         private Directory.Entry place = new Directory.Entry(0, 0, 0);
         private Directory.Entry sibling = place;
         /// Whether a merge has begun, so that it has to be finished one way or another.
         private boolean hasFrozen;
 
-        Attempt(long hash, Deadline deadline) {
+        Attempt(long hash, RetryBudget budget) {
             this.hash = hash;
-            this.deadline = deadline;
+            this.budget = budget;
         }
 
         /// The bit that tells the keys of a subtable from those of its sibling; 0 if it has none.
@@ -205,9 +205,9 @@ final class Resizer {
             StructureEvents.@Nullable Split event = StructureEvents.begun(StructureEvents.Split::new);
             boolean isGuarded = hasEqualSibling() && (hash & bit()) != 0;
             try (Exclusive _ = isGuarded
-                    ? memory.exclusive(sibling.subtable(), shape.bytes(), deadline.remaining())
+                    ? memory.exclusive(sibling.subtable(), shape.bytes(), budget.remaining())
                     : null;
-                    HeldSubtable own = new HeldSubtable(context, place, hash, deadline.remaining());
+                    HeldSubtable own = new HeldSubtable(context, place, hash, budget.remaining());
                     Access access = memory.access()) {
                 held = own;
                 if (!isStillThere(access)) {
@@ -231,7 +231,7 @@ final class Resizer {
                     header = replace(held, access, splits);
                 }
                 held.forward(header);
-                retires = range.flip(header, deadline, held)[0];
+                retires = range.flip(header, budget, held)[0];
             }
             if (retires) {
                 held.retire();
@@ -279,8 +279,8 @@ final class Resizer {
             // First the memory: without it nothing is begun.
             long block = memory.allocate(HeapKind.INDEX, bytes);
             try {
-                held.freeze(access, deadline);
-                SubtableCopy copy = new SubtableCopy(shape, access, deadline);
+                held.freeze(access, budget);
+                SubtableCopy copy = new SubtableCopy(shape, access, budget);
                 return splits ? copy.split(held, block) : copy.same(held, block);
             } catch (RuntimeException e) {
                 memory.abandon(HeapKind.INDEX, block, bytes);
@@ -353,12 +353,12 @@ final class Resizer {
                 }
             } catch (StaleAccess | LeaseException e) {
                 if (hasFrozen) {
-                    Resizer.this.settle(firstHash, 0, deadline);
-                    Resizer.this.settle(secondHash, 0, deadline);
+                    Resizer.this.settle(firstHash, 0, budget);
+                    Resizer.this.settle(secondHash, 0, budget);
                 }
                 throw e;
             }
-            Resizer.this.settle(stray, 0, deadline);
+            Resizer.this.settle(stray, 0, budget);
             return false;
         }
 
@@ -377,9 +377,9 @@ final class Resizer {
             long header;
             try {
                 hasFrozen = true;
-                first.freeze(access, deadline);
-                second.freeze(access, deadline);
-                header = new SubtableCopy(shape, access, deadline).merge(first, second, block);
+                first.freeze(access, budget);
+                second.freeze(access, budget);
+                header = new SubtableCopy(shape, access, budget).merge(first, second, block);
             } catch (RuntimeException e) {
                 memory.abandon(HeapKind.INDEX, block, shape.bytes());
                 throw e;
@@ -392,7 +392,7 @@ final class Resizer {
             }
             first.forward(header);
             second.forward(header);
-            boolean[] retires = range.flip(header, deadline, first, second);
+            boolean[] retires = range.flip(header, budget, first, second);
             if (retires[0]) {
                 first.retire();
             }
@@ -406,7 +406,7 @@ final class Resizer {
         private void moveAlone(HeldSubtable held, Access access) {
             long header = replace(held, access, false);
             held.forward(header);
-            if (range.flip(header, deadline, held)[0]) {
+            if (range.flip(header, budget, held)[0]) {
                 held.retire();
             }
         }

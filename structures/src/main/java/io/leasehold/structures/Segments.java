@@ -206,14 +206,14 @@ final class Segments {
         }
         isDue = false;
         blockedSince = NEVER;
-        Restarts restarts = new Restarts(memory, "recycling of segments", timeoutNanos);
+        RetryBudget budget = new RetryBudget(memory.clock(), "recycling of segments", timeoutNanos);
         try (Access access = memory.access()) {
             boolean more = true;
             while (more) {
                 try {
                     more = recycleFirst(access);
                 } catch (StaleAccess e) {
-                    restarts.again(e);
+                    budget.restart(memory, e);
                     access.restart();
                 }
             }

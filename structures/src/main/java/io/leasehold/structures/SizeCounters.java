@@ -72,14 +72,14 @@ final class SizeCounters {
     }
 
     /// Reads the number with an access of its own, and retries until the deadline if a lease ends.
-    long count(Deadline deadline) {
+    long count(RetryBudget budget) {
         try (Access access = memory.access()) {
             while (true) {
                 try {
                     return Math.max(0, sum(access));
                 } catch (StaleAccess e) {
                     access.restart();
-                    deadline.retry("mappingCount", e);
+                    budget.retry("mappingCount", e);
                 }
             }
         }

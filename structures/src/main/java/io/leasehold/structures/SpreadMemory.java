@@ -176,13 +176,13 @@ final class SpreadMemory implements Memory {
 
     /// Carries out idempotent steps on the root, again if need be.
     private <T> T atRoot(String operation, Function<Access, T> steps) {
-        Restarts restarts = new Restarts(this, operation + " '" + heap.name() + "'", ADMISSION_NANOS);
+        RetryBudget budget = new RetryBudget(clock(), operation + " '" + heap.name() + "'", ADMISSION_NANOS);
         try (Access access = home.access()) {
             while (true) {
                 try {
                     return steps.apply(access);
                 } catch (StaleAccess | OutcomeUnknownException e) {
-                    restarts.again(e);
+                    budget.restart(this, e);
                     access.restart();
                 }
             }

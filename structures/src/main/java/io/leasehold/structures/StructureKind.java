@@ -39,7 +39,7 @@ enum StructureKind {
     /// @param rootBytes the length of a new root; one that exists may be shorter
     /// @param handle makes the handle, which owns the memory
     <T> T open(Session session, String name, long rootBytes, Protection protection, Duration timeout, Function<Memory, T> handle) {
-        Deadline deadline = new Deadline(SystemSources.NANOS, "opening " + noun() + " '" + name + "'", timeout);
+        RetryBudget budget = new RetryBudget(SystemSources.NANOS, "opening " + noun() + " '" + name + "'", timeout);
         while (true) {
             try {
                 RemoteHeap heap = openHeap(session, name, rootBytes);
@@ -52,7 +52,7 @@ enum StructureKind {
                     throw e;
                 }
             } catch (NoSuchNameException e) {
-                deadline.retry("open", e);
+                budget.retry("open", e);
             }
         }
     }
@@ -94,7 +94,7 @@ enum StructureKind {
             return -1;
         }
         MemorySegment word = MemorySegment.ofArray(new byte[Long.BYTES]);
-        Deadline deadline = new Deadline(SystemSources.NANOS, "destroying '" + heap.name() + "'", MapOptions.defaults().timeout());
+        RetryBudget budget = new RetryBudget(SystemSources.NANOS, "destroying '" + heap.name() + "'", MapOptions.defaults().timeout());
         while (true) {
             Lease lease = heap.leaseChunk(heap.root(), Set.of(AccessRight.READ), terms.term(), terms.chunkLife());
             try (lease) {
@@ -102,7 +102,7 @@ enum StructureKind {
                 return SegmentLayout.word(word, 0);
             } catch (LeaseExpiredException | AccessDeniedException e) {
                 // This client was paused, or another one has destroyed the heap. The next grant tells which.
-                deadline.retry("read the root", e);
+                budget.retry("read the root", e);
             }
         }
     }

@@ -15,12 +15,12 @@ final class SubtableCopy {
 
     private final SubtableShape shape;
     private final Access access;
-    private final Deadline deadline;
+    private final RetryBudget budget;
 
-    SubtableCopy(SubtableShape shape, Access access, Deadline deadline) {
+    SubtableCopy(SubtableShape shape, Access access, RetryBudget budget) {
         this.shape = shape;
         this.access = access;
-        this.deadline = deadline;
+        this.budget = budget;
     }
 
     /// Writes two children of `parent` to `block`, with each entry at the position that it had.
@@ -159,7 +159,7 @@ final class SubtableCopy {
                 return;
             } catch (StaleAccess e) {
                 access.restart();
-                deadline.retry("copy", e);
+                budget.retry("copy", e);
             }
         }
     }

@@ -19,7 +19,7 @@ final class SubtableReader {
     }
 
     /// Reads the subtable with keys whose hashes end in `suffix`, and, if it is deeper than that, go on with zeros.
-    void read(Access access, long suffix, Deadline deadline) {
+    void read(Access access, long suffix, RetryBudget budget) {
         Directory.Entry place = context.directory().read(access, suffix);
         while (true) {
             access.next();
@@ -28,14 +28,14 @@ final class SubtableReader {
             MemorySegment.copy(access.data(position), LONG, 0, words, 0, words.length);
             long moved = SubtableShape.movedHeader(words);
             if (moved != 0) {
-                deadline.retry("follow a moved subtable", null);
+                budget.retry("follow a moved subtable", null);
                 long next = HeaderWord.next(moved, suffix, context.shape().bytes());
                 place = new Directory.Entry(next, HeaderWord.nextDepth(moved), place.since());
             } else if (admits(suffix)) {
                 address = place.subtable();
                 return;
             } else {
-                deadline.retry("subtable 0x" + Long.toHexString(place.subtable()), null);
+                budget.retry("subtable 0x" + Long.toHexString(place.subtable()), null);
                 place = context.directory().read(access, suffix);
             }
         }

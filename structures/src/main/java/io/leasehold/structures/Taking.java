@@ -24,7 +24,7 @@ final class Taking<E> {
     private final SegmentLayout layout;
     private final RunBlocks<E> blocks;
     private final boolean claims;
-    private final Restarts restarts;
+    private final RetryBudget budget;
     private final List<Taken<E>> harvest;
 
     private long segment;
@@ -50,10 +50,10 @@ final class Taking<E> {
     }
 
     /// @param harvest elements are added to this
-    Taking(Segments segments, RunBlocks<E> blocks, Restarts restarts, List<Taken<E>> harvest) {
+    Taking(Segments segments, RunBlocks<E> blocks, RetryBudget budget, List<Taken<E>> harvest) {
         this.segments = segments;
         this.blocks = blocks;
-        this.restarts = restarts;
+        this.budget = budget;
         this.harvest = harvest;
         layout = segments.layout;
         claims = segments.shape.isAcknowledged();
@@ -142,7 +142,7 @@ final class Taking<E> {
     /// @throws OutcomeUnknownException if elements may have been taken, and cannot be read
     private @Nullable SlotPage postAgain(Access access, int start, int end, OutcomeUnknownException lost) {
         while (true) {
-            restarts.again(lost);
+            budget.restart(segments.memory, lost);
             try {
                 access.restart();
                 if (!segments.holds(access, segment)) {
@@ -231,7 +231,7 @@ final class Taking<E> {
                     }
                     return;
                 } catch (StaleAccess | OutcomeUnknownException | OutOfBoundsException e) {
-                    restarts.again(e);
+                    budget.restart(segments.memory, e);
                     access.restart();
                 }
             }

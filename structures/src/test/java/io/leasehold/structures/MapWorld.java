@@ -106,15 +106,15 @@ final class MapWorld implements AutoCloseable {
     /// Splits and merges on demand.
     record Resizing(Resizer resizer, MapContext<String, String> context) {
         void split(long hash, long subtable) {
-            resizer.split(hash, subtable, context.deadline("split"));
+            resizer.split(hash, subtable, context.budget("split"));
         }
 
         void finish(long hash, long subtable) {
-            resizer.finish(hash, subtable, context.deadline("split"));
+            resizer.finish(hash, subtable, context.budget("split"));
         }
 
         void mergeAround(long hash) {
-            resizer.mergeAround(hash, context.deadline("merge"));
+            resizer.mergeAround(hash, context.budget("merge"));
         }
 
         long hash(String key) {

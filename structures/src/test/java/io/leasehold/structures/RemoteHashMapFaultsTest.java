@@ -238,7 +238,7 @@ class RemoteHashMapFaultsTest {
             }
         });
         try {
-            new Resizer(context).split(0, world.subtables().getFirst(), context.deadline("split"));
+            new Resizer(context).split(0, world.subtables().getFirst(), context.budget("split"));
             return false;
         } catch (Schedule.Killed e) {
             return true;
@@ -384,7 +384,7 @@ class RemoteHashMapFaultsTest {
 
     private void splitTheOnlySubtable(SimulatedMemory memory) {
         MapContext<String, String> context = MapContext.open("splitter", memory, MapWorld.OPTIONS, Codec.UTF_8, Codec.UTF_8);
-        new Resizer(context).split(0, world.subtables().getFirst(), context.deadline("split"));
+        new Resizer(context).split(0, world.subtables().getFirst(), context.budget("split"));
         assertThat(world.subtables()).hasSize(2);
     }
 }
