@@ -1,5 +1,6 @@
 package io.leasehold.structures;
 
+import com.google.common.collect.Iterators;
 import java.util.AbstractSet;
 import java.util.Collection;
 import java.util.Iterator;
@@ -21,7 +22,7 @@ final class EntrySetView<K, V> extends AbstractSet<Map.Entry<K, V>> {
 
     @Override
     public Iterator<Map.Entry<K, V>> iterator() {
-        return new MappedIterator<>(entries.iterator(), entry -> entry);
+        return Iterators.transform(entries.iterator(), entry -> entry);
     }
 
     @Override

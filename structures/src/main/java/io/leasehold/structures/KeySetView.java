@@ -1,5 +1,6 @@
 package io.leasehold.structures;
 
+import com.google.common.collect.Iterators;
 import java.util.AbstractSet;
 import java.util.Collection;
 import java.util.Iterator;
@@ -21,7 +22,7 @@ final class KeySetView<K, V> extends AbstractSet<K> {
 
     @Override
     public Iterator<K> iterator() {
-        return new MappedIterator<>(entries.iterator(), Map.Entry::getKey);
+        return Iterators.transform(entries.iterator(), Map.Entry::getKey);
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.leasehold.structures;
 
+import com.google.common.collect.Iterators;
 import java.util.AbstractCollection;
 import java.util.Collection;
 import java.util.Iterator;
@@ -21,7 +22,7 @@ final class ValuesView<K, V> extends AbstractCollection<V> {
 
     @Override
     public Iterator<V> iterator() {
-        return new MappedIterator<>(entries.iterator(), Map.Entry::getValue);
+        return Iterators.transform(entries.iterator(), Map.Entry::getValue);
     }
 
     @Override
