@@ -4,6 +4,7 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.zip.CRC32C;
 
 /// What all sessions of one queue agree on, as the first bytes of its root say.
@@ -65,15 +66,15 @@ record QueueShape(int capacity, int slots, DeliveryMode delivery, long visibilit
         int capacity = root.get(INT, CAPACITY_AT);
         int slots = root.get(INT, SLOTS_AT);
         long delivery = root.get(LONG, DELIVERY_AT);
-        if (nameBytes < 1 || nameBytes > CODEC_BYTES_MAX || capacity < 1 || slots < 2 || slots > QueueOptions.SLOTS_MAX || delivery < 0
-                || delivery >= DeliveryMode.values().length) {
+        DeliveryMode mode = Arrays.stream(DeliveryMode.values()).filter(each -> code(each) == delivery).findFirst().orElse(null);
+        if (nameBytes < 1 || nameBytes > CODEC_BYTES_MAX || capacity < 1 || slots < 2 || slots > QueueOptions.SLOTS_MAX
+                || mode == null) {
             throw new IllegalArgumentException("the root of queue '" + queue + "' is damaged: capacity " + capacity + ", " + slots
                     + " slots, delivery " + delivery + ", a codec name of " + nameBytes + " bytes; destroy the queue and make it anew");
         }
         byte[] name = new byte[nameBytes];
         MemorySegment.copy(root, ValueLayout.JAVA_BYTE, CODEC_AT + 1, name, 0, nameBytes);
-        return new QueueShape(capacity, slots, DeliveryMode.values()[(int) delivery], root.get(LONG, VISIBILITY_AT),
-                new String(name, StandardCharsets.UTF_8));
+        return new QueueShape(capacity, slots, mode, root.get(LONG, VISIBILITY_AT), new String(name, StandardCharsets.UTF_8));
     }
 
     /// Writes the root of a queue with a single segment, all but the format word.
@@ -84,10 +85,17 @@ record QueueShape(int capacity, int slots, DeliveryMode delivery, long visibilit
         byte[] name = codec.getBytes(StandardCharsets.UTF_8);
         root.set(INT, CAPACITY_AT, capacity);
         root.set(INT, SLOTS_AT, slots);
-        root.set(LONG, DELIVERY_AT, delivery.ordinal());
+        root.set(LONG, DELIVERY_AT, code(delivery));
         root.set(LONG, VISIBILITY_AT, visibilityNanos);
         root.set(ValueLayout.JAVA_BYTE, CODEC_AT, (byte) name.length);
         MemorySegment.copy(name, 0, root, ValueLayout.JAVA_BYTE, CODEC_AT + 1, name.length);
+    }
+
+    private static long code(DeliveryMode mode) {
+        return switch (mode) {
+            case AT_MOST_ONCE -> 0;
+            case ACKNOWLEDGED -> 1;
+        };
     }
 
     /// Whether `capacity` is a bound.

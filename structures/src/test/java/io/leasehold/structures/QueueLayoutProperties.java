@@ -154,6 +154,11 @@ final class QueueLayoutProperties {
         }
         assertThat(root.get(ValueLayout.JAVA_INT_UNALIGNED, 8)).isEqualTo(capacity);
         assertThat(root.get(ValueLayout.JAVA_INT_UNALIGNED, 12)).isEqualTo(slots);
+        assertThat(root.get(ValueLayout.JAVA_LONG_UNALIGNED, 16)).as("code of %s", delivery).isEqualTo(isAcknowledged ? 1 : 0);
+        for (long unknown : new long[] {-1, 2, 1L << 32}) {
+            root.set(ValueLayout.JAVA_LONG_UNALIGNED, 16, unknown);
+            assertThatThrownBy(() -> QueueShape.decode("q", root)).hasMessageContainingAll("damaged", "delivery " + unknown);
+        }
     }
 
     @Property(tries = 100)
