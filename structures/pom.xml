@@ -50,6 +50,12 @@
       <artifactId>leasehold-testkit</artifactId>
       <scope>test</scope>
     </dependency>
+    <!-- Child JVMs, a memcached and test tiers. -->
+    <dependency>
+      <groupId>io.leasehold</groupId>
+      <artifactId>leasehold-test-support</artifactId>
+      <scope>test</scope>
+    </dependency>
     <!-- Suites for Map and Queue that somebody else wrote. -->
     <dependency>
       <groupId>com.google.guava</groupId>

@@ -9,6 +9,7 @@ import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.testkit.Await;
+import io.leasehold.testsupport.Tier;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -136,11 +137,13 @@ final class BlockLeasesTest {
         try (MemoryNode node = MemoryNode.start(NodeOptions.ofMemory(32 << 20)); Session session = connect(node);
                 RemoteHashMap<Long, byte[]> map = open(session, LeaseTerms.DEFAULT, Codec.BYTES)) {
             byte[] value = new byte[16 << 10];
-            for (int round = 1; round <= 80; round++) {
+            // Either count writes more than twice the memory of the node.
+            int rounds = Tier.of(24, 80);
+            for (int round = 1; round <= rounds; round++) {
                 value[0] = (byte) round;
                 ALL.forEach(key -> map.set(key, value));
             }
-            ALL.forEach(key -> assertThat(map.get(key)).startsWith((byte) 80));
+            ALL.forEach(key -> assertThat(map.get(key)).startsWith((byte) rounds));
         }
     }
 
@@ -166,11 +169,12 @@ final class BlockLeasesTest {
     void aNodeThatRunsShortHasLeasesOnReplacedBlocksExpire() {
         LeaseTerms terms = new LeaseTerms(Duration.ofSeconds(1), LIFE, Duration.ofSeconds(1), LIFE, true);
         int bytes = 16 << 10;
+        int rounds = Tier.of(31, 40);
         try (MemoryNode node = MemoryNode.start(NodeOptions.ofMemory(32 << 20)); Session writer = connect(node);
                 Session reader = connect(node);
                 RemoteHashMap<Long, byte[]> written = open(writer, terms, Codec.BYTES);
                 RemoteHashMap<Long, byte[]> read = open(reader, terms, Codec.BYTES)) {
-            for (int round = 1; round <= 40; round++) {
+            for (int round = 1; round <= rounds; round++) {
                 byte[] value = new byte[bytes];
                 value[0] = (byte) round;
                 for (long key : ALL) {
@@ -180,7 +184,7 @@ final class BlockLeasesTest {
                     assertThat(read.get(key)).startsWith((byte) round);
                 }
             }
-            assertThat(40L * KEYS * bytes).as("what was written").isGreaterThan(3L * (32 << 20));
+            assertThat((long) rounds * KEYS * bytes).as("what was written").isGreaterThan(3L * (32 << 20));
         }
     }
 

@@ -7,6 +7,8 @@ import io.leasehold.lease.SessionOptions;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.Hostility;
 import io.leasehold.rdma.Link;
+import io.leasehold.testkit.RunSeed;
+import io.leasehold.testsupport.Tier;
 import java.time.Duration;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -19,14 +21,14 @@ final class BrokenConnectionsTest {
     private static final int SESSIONS = 2;
     private static final int THREADS = 3;
     private static final int OPERATIONS_MIN = 500;
-    private static final Duration TIME = Duration.ofSeconds(6);
+    private static final Duration TIME = Duration.ofSeconds(Tier.of(1, 6));
     private static final double BREAK_CHANCE = 0.002;
     private static final Duration PATIENCE = Duration.ofSeconds(20);
 
     @ParameterizedTest
     @EnumSource(value = Link.class, names = {"LOCAL", "TCP"})
     void operationsAreLinearizable(Link link) throws Exception {
-        long seed = Long.getLong("leasehold.hammer.seed", System.nanoTime());
+        long seed = Long.getLong("leasehold.hammer.seed", RunSeed.value());
         DeviceOptions plain = DeviceOptions.soft().withLinks(link);
         try (MemoryNode node = MemoryNode.start(NodeOptions.ofMemory(256 << 20).withDevice(plain.withMaxWindows(1 << 17)));
                 HammerCrew crew = new HammerCrew(seed)) {
@@ -35,7 +37,7 @@ final class BrokenConnectionsTest {
                 crew.join(Session.connect(node.address(),
                         SessionOptions.defaults().withDevice(hostile).withTimeouts(PATIENCE, PATIENCE)));
             }
-            crew.work(THREADS, TIME);
+            crew.work(THREADS, OPERATIONS_MIN, HammerClient.after(TIME));
             crew.check(OPERATIONS_MIN);
         }
     }

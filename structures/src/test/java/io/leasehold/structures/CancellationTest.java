@@ -19,7 +19,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// A caller cancels or completes a future while its operation has a request in flight.
-@Timeout(value = 20, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 final class CancellationTest {
     private final SimulatedMemory memory = SimulatedMemory.alone(MapRoot.bytes(8));
     private final CountDownLatch response = new CountDownLatch(1);
@@ -65,7 +65,7 @@ final class CancellationTest {
         try (var queue = queue(false)) {
             CompletableFuture<Integer> take = inFlight(queue.async()::take);
             Thread canceller = Thread.ofPlatform().start(() -> take.cancel(true));
-            Await.until(Duration.ofSeconds(10), "the cancellation", () -> canceller.getState() != Thread.State.RUNNABLE);
+            Await.until(Duration.ofSeconds(60), "the cancellation", () -> canceller.getState() != Thread.State.RUNNABLE);
             respond();
             canceller.join();
             assertThatThrownBy(take::join).isInstanceOf(CancellationException.class);

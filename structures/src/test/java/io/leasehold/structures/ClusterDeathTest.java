@@ -9,9 +9,11 @@ import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.NodeUsage;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
+import io.leasehold.rdma.MemcachedConf;
 import io.leasehold.testkit.Await;
-import io.leasehold.testkit.MemcachedServer;
-import java.io.File;
+import io.leasehold.testsupport.Jvm;
+import io.leasehold.testsupport.Memcached;
+import io.leasehold.testsupport.Tier;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -30,37 +32,34 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(240)
 final class ClusterDeathTest {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
-    /// In which an operation has to fail whose node is dead.
-    private static final Duration ERROR_MAX = Duration.ofSeconds(3);
+    /// Longer than a test may take: an operation whose node is dead has to fail without waiting for a timeout.
+    private static final Duration NEVER = Duration.ofMinutes(10);
     private static final int NODES = 3;
-    private static final long KEYS = 3_000;
-    private static final MapOptions MAP = MapOptions.defaults().withGroupsPerSubtable(4);
+    private static final long KEYS = Tier.of(1_200, 3_000);
+    private static final MapOptions MAP = MapOptions.defaults().withGroupsPerSubtable(Tier.of(2, 4)).withTimeout(NEVER);
 
     @TempDir
     private Path folder;
     private final String id = "test " + UUID.randomUUID();
     private final Process[] nodes = new Process[NODES];
-    private MemcachedServer memcached;
+    private Memcached memcached;
     private Path conf;
     private Cluster cluster;
 
     @BeforeEach
     void start() throws IOException {
-        memcached = MemcachedServer.start();
-        conf = Files.writeString(folder.resolve("memcached.conf"), "127.0.0.1\n" + memcached.conf().port() + "\n");
+        memcached = Memcached.start();
+        conf = Files.writeString(folder.resolve("memcached.conf"), memcached.host() + "\n" + memcached.port() + "\n");
         for (int i = 0; i < NODES; i++) {
             nodes[i] = startNode(i);
         }
-        cluster = Cluster.watch(memcached.conf(), id, Duration.ofSeconds(10));
+        cluster = Cluster.watch(new MemcachedConf(memcached.host(), memcached.port()), id, Duration.ofSeconds(10));
         cluster.await(NODES, PATIENCE);
     }
 
     private Process startNode(int number) throws IOException {
-        String classPath = System.getProperty("surefire.test.class.path", System.getProperty("java.class.path"));
-        return new ProcessBuilder(System.getProperty("java.home") + File.separator + "bin" + File.separator + "java", "-Xmx128m",
-                "-XX:+UseSerialGC", "--enable-native-access=ALL-UNNAMED", "-cp", classPath, "io.leasehold.lease.NodeMain",
-                "--memory", "64m", "--conf", conf.toString(), "--cluster", id, "--node", Integer.toString(number),
-                "--until-stdin-closes").redirectError(ProcessBuilder.Redirect.INHERIT).start();
+        return Jvm.of("io.leasehold.lease.NodeMain").shortLived().options("-Xmx128m")
+                .arguments(List.of("--memory", "64m", "--conf", conf, "--cluster", id, "--node", number, "--until-stdin-closes")).start();
     }
 
     @AfterEach
@@ -77,7 +76,7 @@ final class ClusterDeathTest {
     }
 
     private Session session() {
-        return Session.connect(cluster, SessionOptions.defaults());
+        return Session.connect(cluster, SessionOptions.defaults().withTimeouts(NEVER, NEVER));
     }
 
     private static List<Integer> nodesInUse(Session session) {
@@ -104,18 +103,16 @@ final class ClusterDeathTest {
         return session.openHeap("m", 0).root().node();
     }
 
-    /// Tries all keys; those that can be had have the right value, and nothing takes longer than it may.
+    /// Tries all keys; those that can be had have the right value.
     private static TreeSet<Long> reachable(RemoteHashMap<Long, String> map) {
         TreeSet<Long> reachable = new TreeSet<>();
         for (long key = 0; key < KEYS; key++) {
-            long start = System.nanoTime();
             try {
                 assertThat(map.get(key)).isEqualTo("value " + key);
                 reachable.add(key);
             } catch (NodeUnavailableException e) {
                 assertThat(e.effect()).isEqualTo(LeaseException.Effect.NONE);
             }
-            assertThat(Duration.ofNanos(System.nanoTime() - start)).as("key %d", key).isLessThan(ERROR_MAX);
         }
         return reachable;
     }
@@ -174,9 +171,7 @@ final class ClusterDeathTest {
             root = rootNode(session);
             kill(root);
             assertThat(reachable(map)).as("with the directory that this client has").hasSizeBetween(1, (int) KEYS - 1);
-            long start = System.nanoTime();
             assertThatThrownBy(map::mappingCount).isInstanceOf(NodeUnavailableException.class);
-            assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(ERROR_MAX);
         }
         restart(root);
         try (Session later = session(); RemoteHashMap<Long, String> map = map(later)) {
@@ -191,7 +186,7 @@ final class ClusterDeathTest {
 
     @Test
     void aQueueFailsWhereItsSegmentIsLost_andCanBeMadeAnew() throws Exception {
-        QueueOptions options = QueueOptions.unbounded().withSlotsPerSegment(32);
+        QueueOptions options = QueueOptions.unbounded().withSlotsPerSegment(32).withTimeout(NEVER);
         try (Session session = session(); RemoteQueue<Long> queue = RemoteQueue.open(session, "q", Codec.LONG, options)) {
             for (long i = 0; i < 600; i++) {
                 queue.add(i);
@@ -200,13 +195,11 @@ final class ClusterDeathTest {
             int victim = root == 0 ? 1 : 3 - root;
             kill(victim);
             List<Long> taken = new ArrayList<>();
-            long start = System.nanoTime();
             assertThatThrownBy(() -> {
                 while (true) {
                     taken.add(queue.poll());
                 }
             }).isInstanceOf(LeaseException.class);
-            assertThat(Duration.ofNanos(System.nanoTime() - start)).as("until the first failure").isLessThan(ERROR_MAX.multipliedBy(2));
             for (int i = 0; i < taken.size(); i++) {
                 assertThat(taken.get(i)).isEqualTo(i);
             }

@@ -13,6 +13,8 @@ import io.leasehold.lease.SessionOptions;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.Link;
 import io.leasehold.testkit.Await;
+import io.leasehold.testkit.RunSeed;
+import io.leasehold.testsupport.Tier;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -65,7 +67,7 @@ final class ClusterStructuresTest {
     @ParameterizedTest
     @EnumSource(Protection.class)
     void aMapLiesOnAllNodes(Protection protection) {
-        int count = protection == Protection.BLOCK ? 1_000 : 5_000;
+        int count = protection == Protection.BLOCK ? 1_000 : Tier.of(1_000, 5_000);
         Session session = session();
         Map<Long, String> model = new HashMap<>();
         MapOptions options = MAP.withProtection(protection);
@@ -152,10 +154,12 @@ final class ClusterStructuresTest {
                     takeAlmostAll(session, usage.node());
                 }
             }
-            for (long key = 1; key < 20_000; key++) {
-                map.put(key, "a value of some length, so that there is something to store " + key);
+            // Both tiers store about the same number of bytes.
+            int count = Tier.of(2_000, 20_000);
+            for (long key = 1; key < count; key++) {
+                map.put(key, "a value of some length, so that there is something to store ".repeat(Tier.of(20, 1)) + key);
             }
-            assertThat(map.mappingCount()).isEqualTo(20_000);
+            assertThat(map.mappingCount()).isEqualTo(count);
             assertThat(session.on(0).usage().getFirst().heapBytes()).isGreaterThan(2 << 20);
         }
     }
@@ -170,12 +174,12 @@ final class ClusterStructuresTest {
 
     @Test
     void mapAndQueueAreLinearizableOverThreeNodes() throws Exception {
-        long seed = Long.getLong("leasehold.hammer.seed", System.nanoTime());
+        long seed = Long.getLong("leasehold.hammer.seed", RunSeed.value());
         try (HammerCrew crew = new HammerCrew(seed)) {
             for (Link link : List.of(Link.LOCAL, Link.TCP, Link.TCP)) {
                 crew.join(Session.connect(cluster, SessionOptions.defaults().withDevice(DeviceOptions.soft().withLinks(link))));
             }
-            crew.work(4, Duration.ofSeconds(Long.getLong("leasehold.cluster.seconds", 5)));
+            crew.work(4, 500, HammerClient.after(Duration.ofSeconds(Long.getLong("leasehold.cluster.seconds", Tier.of(1, 5)))));
             crew.check(200);
         }
         assertThat(heapBytes()).allSatisfy(bytes -> assertThat(bytes).as("seed %d", seed).isGreaterThan(50_000));

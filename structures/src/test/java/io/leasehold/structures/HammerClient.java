@@ -15,11 +15,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
 import java.util.stream.LongStream;
 
 /// One process of the hammer test: virtual threads that work on a map and a queue for a time and record what they saw.
 ///
-/// Arguments: node address, link of the software fabric or [#VERBS], number of this process, threads, seconds, seed, file for the history.
+/// Arguments: node address, link of the software fabric or [#VERBS], number of this process, threads, seconds, seed, file for the history,
+/// least number of operations.
 public final class HammerClient {
     /// Small, so that a minute brings hundreds of splits and thousands of segment turns.
     static final MapOptions MAP = MapOptions.defaults().withGroupsPerSubtable(2);
@@ -59,7 +61,7 @@ public final class HammerClient {
                 RemoteHashMap<String, Long> map = RemoteHashMap.open(session, MAP_NAME, Codec.UTF_8, Codec.LONG, MAP);
                 RemoteQueue<Long> queue = RemoteQueue.open(session, QUEUE_NAME, Codec.LONG, QUEUE)) {
             HammerClient client = new HammerClient(map, queue, seed);
-            client.run(process, threads, time);
+            client.run(process, threads, Long.parseLong(args[7]), after(time));
             client.history.writeTo(Path.of(args[6]));
             Throwable first = client.failure.get();
             if (first != null) {
@@ -70,8 +72,15 @@ public final class HammerClient {
         }
     }
 
-    void run(int process, int threads, Duration time) throws InterruptedException {
+    /// Returns a condition that holds once `time` has passed.
+    static BooleanSupplier after(Duration time) {
         long end = System.nanoTime() + time.toNanos();
+        return () -> System.nanoTime() - end >= 0;
+    }
+
+    /// Works until `mayEnd` holds and the threads have made `operationsMin` operations, so a slow machine takes longer and tests no less.
+    void run(int process, int threads, long operationsMin, BooleanSupplier mayEnd) throws InterruptedException {
+        long share = Math.ceilDiv(operationsMin, threads);
         List<Thread> running = new ArrayList<>();
         for (int i = 0; i < threads; i++) {
             int client = process * threads + i;
@@ -79,7 +88,7 @@ public final class HammerClient {
             Random random = new Random(seed * 1_000 + client);
             running.add(Thread.ofVirtual().start(() -> {
                 try {
-                    for (long sequence = 0; failure.get() == null && System.nanoTime() < end; sequence++) {
+                    for (long sequence = 0; failure.get() == null && (sequence < share || !mayEnd.getAsBoolean()); sequence++) {
                         long value = (long) client << 40 | sequence * RUN_MAX;
                         if (random.nextInt(3) == 0) {
                             int count = random.nextInt(4) == 0 ? 1 + random.nextInt(RUN_MAX) : 1;

@@ -7,9 +7,9 @@ import io.leasehold.testkit.history.FifoQueue;
 import io.leasehold.testkit.history.Linearizability;
 import io.leasehold.testkit.history.Operation;
 import io.leasehold.testkit.history.Specification;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 
 /// Hammer clients of one JVM, each with a session of its own; for tests that break what is below them.
 final class HammerCrew implements AutoCloseable {
@@ -31,14 +31,14 @@ final class HammerCrew implements AutoCloseable {
     }
 
     /// Has all work, and returns when they have; none may fail.
-    void work(int threadsEach, Duration time) throws InterruptedException {
+    void work(int threadsEach, int operationsEachMin, BooleanSupplier mayEnd) throws InterruptedException {
         List<Thread> threads = new ArrayList<>();
         for (int i = 0; i < clients.size(); i++) {
             HammerClient client = clients.get(i);
             int process = i;
             threads.add(Thread.ofPlatform().start(() -> {
                 try {
-                    client.run(process, threadsEach, time);
+                    client.run(process, threadsEach, operationsEachMin, mayEnd);
                 } catch (InterruptedException e) {
                     client.failure.compareAndSet(null, e);
                 }

@@ -11,12 +11,14 @@ import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.testkit.Await;
+import io.leasehold.testkit.RunSeed;
 import io.leasehold.testkit.history.FifoQueue;
 import io.leasehold.testkit.history.History;
 import io.leasehold.testkit.history.Linearizability;
 import io.leasehold.testkit.history.Operation;
 import io.leasehold.testkit.history.Specification;
-import java.io.File;
+import io.leasehold.testsupport.Jvm;
+import io.leasehold.testsupport.Tier;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,7 +33,7 @@ import java.util.concurrent.TimeUnit;
 /// @param nodeDevice what the node serves its memory by
 /// @param clientDevices what each process uses, as [HammerClient] reads it
 /// @param threads how many a process has
-/// @param seconds how long they work
+/// @param seconds how long they work at least
 /// @param enqueuedMin how many elements they must at least have enqueued, for the run to show anything
 record HammerRun(DeviceOptions nodeDevice, List<String> clientDevices, int threads, long seconds, long enqueuedMin) {
     private static final long NODE_BYTES = 1L << 30;
@@ -39,12 +41,12 @@ record HammerRun(DeviceOptions nodeDevice, List<String> clientDevices, int threa
     /// The root, the last segments, and pieces that are held in part: sixteen.
     private static final long EMPTY_QUEUE_BYTES_MAX = 16 * PIECE_BYTES;
     /// To start, to write its history down, and to end.
-    private static final long PROCESS_PATIENCE_SECONDS = 60;
-    private static final Duration PATIENCE = Duration.ofSeconds(20);
+    private static final long PROCESS_PATIENCE_SECONDS = 180;
+    private static final Duration PATIENCE = Duration.ofSeconds(60);
 
     /// @param folder for what the processes write
     void check(Path folder) throws Exception {
-        long seed = Long.getLong("leasehold.hammer.seed", System.nanoTime());
+        long seed = Long.getLong("leasehold.hammer.seed", RunSeed.value());
         try (MemoryNode node = MemoryNode.start(NodeOptions.ofMemory(NODE_BYTES).withDevice(nodeDevice))) {
             NodeCounts before = node.counts();
             List<Operation> operations = hammer(node, folder, seed);
@@ -108,11 +110,11 @@ record HammerRun(DeviceOptions nodeDevice, List<String> clientDevices, int threa
     }
 
     private Process start(MemoryNode node, int number, long seed, Path history, Path output) throws IOException {
-        String classPath = System.getProperty("surefire.test.class.path", System.getProperty("java.class.path"));
-        return new ProcessBuilder(System.getProperty("java.home") + File.separator + "bin" + File.separator + "java", "-Xmx1g",
-                "--enable-native-access=ALL-UNNAMED", "-cp", classPath, HammerClient.class.getName(), node.address().toString(),
-                clientDevices.get(number), Integer.toString(number), Integer.toString(threads), Long.toString(seconds), Long.toString(seed),
-                history.toString()).redirectErrorStream(true).redirectOutput(output.toFile()).start();
+        // Three operations enqueue about one element, so this is twice what the run needs.
+        long operationsMin = 6 * enqueuedMin / clientDevices.size();
+        Jvm jvm = Jvm.of(HammerClient.class).options("-Xmx1g")
+                .arguments(List.of(node.address(), clientDevices.get(number), number, threads, seconds, seed, history, operationsMin));
+        return (Tier.isQuick() ? jvm.shortLived() : jvm).builder().redirectErrorStream(true).redirectOutput(output.toFile()).start();
     }
 
     /// What the processes left in the queue leaves it in order too.

@@ -1,6 +1,7 @@
 package io.leasehold.structures;
 
 import io.leasehold.rdma.DeviceOptions;
+import io.leasehold.testsupport.Tier;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -9,10 +10,10 @@ import org.junit.jupiter.api.io.TempDir;
 /// Twenty virtual threads in two processes, one over TCP and one over shared memory, through hundreds of splits and thousands of
 /// segment turns: see [HammerRun].
 ///
-/// Runs for half a minute, or `-Dleasehold.hammer.seconds`.
+/// Runs for half a minute in the long tier, or `-Dleasehold.hammer.seconds`.
 final class HammerTest {
     private static final int THREADS = 10;
-    private static final long SECONDS = Long.getLong("leasehold.hammer.seconds", 30);
+    private static final long SECONDS = Long.getLong("leasehold.hammer.seconds", Tier.of(2, 30));
     private static final long ENQUEUED_MIN = 1_000;
 
     @Test

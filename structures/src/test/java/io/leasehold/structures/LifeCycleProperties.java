@@ -5,6 +5,7 @@ import io.leasehold.rdma.Link;
 import io.leasehold.structures.LifeCycleModel.Action;
 import io.leasehold.structures.LifeCycleModel.Kind;
 import io.leasehold.structures.LifeCycleModel.Step;
+import io.leasehold.testsupport.Tier;
 import java.util.List;
 import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
@@ -42,6 +43,6 @@ final class LifeCycleProperties {
                 Tuple.of(1, Action.CLOSE), Tuple.of(1, Action.RECONNECT));
         return Combinators.combine(actions, Arbitraries.integers().between(0, LifeCycleModel.PRINCIPALS.size() - 1),
                 Arbitraries.of(Kind.class), Arbitraries.of("a", "b"), Arbitraries.integers().between(0, 31))
-                .as(Step::new).list().ofMinSize(30).ofMaxSize(80);
+                .as(Step::new).list().ofMinSize(Tier.of(20, 30)).ofMaxSize(Tier.of(30, 80));
     }
 }

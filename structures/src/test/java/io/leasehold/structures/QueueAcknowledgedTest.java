@@ -3,6 +3,7 @@ package io.leasehold.structures;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.lease.OutcomeUnknownException;
+import io.leasehold.testsupport.Tier;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -22,7 +23,7 @@ import org.junit.jupiter.api.Timeout;
 final class QueueAcknowledgedTest {
     private static final Duration VISIBILITY = Duration.ofMillis(5);
     private static final QueueOptions OPTIONS = QueueOptions.unbounded().withSlotsPerSegment(4).acknowledged(VISIBILITY);
-    private static final int SEEDS = Integer.getInteger("leasehold.seeds", 60);
+    private static final int SEEDS = Integer.getInteger("leasehold.seeds", Tier.of(6, 60));
     private static final long FIRST_SEED = Long.getLong("leasehold.seed", 1);
 
     private final QueueWorkload load = new QueueWorkload(OPTIONS);

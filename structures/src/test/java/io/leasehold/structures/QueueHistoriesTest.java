@@ -1,5 +1,6 @@
 package io.leasehold.structures;
 
+import io.leasehold.testsupport.Tier;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -7,7 +8,7 @@ import org.junit.jupiter.api.Timeout;
 /// Random concurrent histories on small segments, each from a seed that a failure names.
 @Timeout(300)
 final class QueueHistoriesTest {
-    private static final int SEEDS = Integer.getInteger("leasehold.seeds", 60);
+    private static final int SEEDS = Integer.getInteger("leasehold.seeds", Tier.of(6, 60));
     private static final long FIRST_SEED = Long.getLong("leasehold.seed", 1);
 
     private static QueueOptions small() {

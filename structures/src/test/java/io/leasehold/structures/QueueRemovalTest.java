@@ -3,6 +3,7 @@ package io.leasehold.structures;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.lease.OutcomeUnknownException;
+import io.leasehold.testsupport.Tier;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -17,7 +18,7 @@ final class QueueRemovalTest {
     private static final QueueOptions OPTIONS = QueueOptions.unbounded().withSlotsPerSegment(8);
     private static final int ELEMENTS = 6;
     private static final int STEPS_MAX = 100;
-    private static final int SEEDS = Integer.getInteger("leasehold.seeds", 60);
+    private static final int SEEDS = Integer.getInteger("leasehold.seeds", Tier.of(6, 60));
     private static final long FIRST_SEED = Long.getLong("leasehold.seed", 1);
 
     /// While one of them is at work, the other does all of its own.

@@ -16,6 +16,7 @@ import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.RemoteAddress;
 import io.leasehold.lease.Session;
 import io.leasehold.rdma.Link;
+import io.leasehold.testsupport.Tier;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -103,8 +104,8 @@ final class ReadOnlyPrincipalTest {
             RemoteHashMap<Integer, Integer> map = map(deployment.connect(READER), protection);
 
             CompletableFuture<Void> resizing = CompletableFuture.runAsync(() -> {
-                IntStream.range(1_000, 2_500).forEach(key -> owned.set(key, 0));
-                IntStream.range(1_000, 2_500).forEach(owned::delete);
+                IntStream.range(1_000, Tier.of(1_500, 2_500)).forEach(key -> owned.set(key, 0));
+                IntStream.range(1_000, Tier.of(1_500, 2_500)).forEach(owned::delete);
             });
 
             do {

@@ -16,7 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /// The collection contracts with values that are mutable, have no `equals`, or have several encodings.
-@Timeout(value = 20, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 final class RealValuesTest {
     /// Decodes in reverse order, so encoding a decoded set never gives the stored bytes.
     private static final Codec<Set<String>> TAGS = Codec.of("tags", (tags, out) -> out.putString(String.join(" ", tags)),

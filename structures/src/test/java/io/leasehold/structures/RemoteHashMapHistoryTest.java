@@ -6,6 +6,7 @@ import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.testkit.history.History;
 import io.leasehold.testkit.history.Linearizability;
 import io.leasehold.testkit.history.Specification;
+import io.leasehold.testsupport.Tier;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -22,7 +23,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 ///
 /// `-Dleasehold.histories=n` runs n seeds of each kind, `-Dleasehold.seed=s` that seed alone.
 class RemoteHashMapHistoryTest {
-    private static final int HISTORIES = Integer.getInteger("leasehold.histories", 60);
+    private static final int HISTORIES = Integer.getInteger("leasehold.histories", Tier.of(4, 60));
     private static final MapOptions OPTIONS = MapWorld.OPTIONS.withMaxDepth(10);
     private static final MapOptions VALIDATED = OPTIONS.withNearCache(NearCache.validated(100));
     private static final int CLIENTS = 4;

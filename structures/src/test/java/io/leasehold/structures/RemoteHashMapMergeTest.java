@@ -3,6 +3,7 @@ package io.leasehold.structures;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.lease.LeaseConflictException;
+import io.leasehold.testsupport.Tier;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -21,6 +22,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// Merges of sparse siblings: when they come, and that nobody notices, whoever stops or loses a right at whichever step.
 class RemoteHashMapMergeTest {
     private static final int ENTRIES = 10;
+    /// The quick tier interrupts a merge at every third step.
+    private static final int STRIDE = Tier.of(3, 1);
 
     private final MapWorld world = new MapWorld();
     private final SimulatedMemory mergerMemory = world.client();
@@ -160,7 +163,7 @@ class RemoteHashMapMergeTest {
     @Test
     void aMergerThatDiesAtAnyStepHoldsUpNobody() {
         int step = 1;
-        for (boolean died = true; died; step++) {
+        for (boolean died = true; died; step += STRIDE) {
             try (MapWorld fresh = new MapWorld(MapWorld.OPTIONS, 1 << 18)) {
                 makeSiblings(fresh);
                 SimulatedMemory dying = fresh.client();
@@ -206,7 +209,7 @@ class RemoteHashMapMergeTest {
     @ParameterizedTest
     @ValueSource(ints = {0, 1})
     void aMergerThatLosesOneOfItsRightsAtAnyStepDoesNoHarm(int lost) {
-        for (int step = 1, reached = 1; reached > 0; step++) {
+        for (int step = 1, reached = 1; reached > 0; step += STRIDE) {
             reached = 0;
             try (MapWorld fresh = new MapWorld(MapWorld.OPTIONS, 1 << 19)) {
                 makeSiblings(fresh);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasehold.lease.HeapKind;
+import io.leasehold.testsupport.Tier;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -272,7 +273,7 @@ class RemoteHashMapNearCacheTest {
 
     static LongStream seeds() {
         Long seed = Long.getLong("leasehold.seed");
-        return seed != null ? LongStream.of(seed) : LongStream.range(0, 40);
+        return seed != null ? LongStream.of(seed) : LongStream.range(0, Tier.of(4, 40));
     }
 
     /// One client counts a value up; what another reads was the present at some time within the staleness before it asked. Threads

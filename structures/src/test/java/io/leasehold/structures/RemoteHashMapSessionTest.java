@@ -9,6 +9,7 @@ import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.testkit.Await;
+import io.leasehold.testkit.RunSeed;
 import io.leasehold.testkit.history.History;
 import io.leasehold.testkit.history.Linearizability;
 import io.leasehold.testkit.history.Specification;
@@ -163,7 +164,7 @@ class RemoteHashMapSessionTest {
         History history = new History();
         List<Thread> clients = new ArrayList<>();
         AtomicReference<Throwable> failure = new AtomicReference<>();
-        long seed = System.nanoTime();
+        long seed = RunSeed.value();
         for (int i = 0; i < SESSIONS; i++) {
             int client = i;
             clients.add(Thread.ofPlatform().start(() -> {

@@ -4,6 +4,7 @@ import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
+import io.leasehold.testkit.RunSeed;
 import io.leasehold.testkit.history.History;
 import io.leasehold.testkit.history.MapSize;
 import io.leasehold.testkit.history.Operation;
@@ -20,7 +21,7 @@ final class RemoteHashMapSizeTest {
     private static final int CLIENTS = 3;
     private static final int OPERATIONS = 600;
     private static final int KEYS = 60;
-    private static final long SEED = Long.getLong("leasehold.seed", System.nanoTime());
+    private static final long SEED = RunSeed.value();
     // The smallest, so that the map is split and merged on the way.
     private static final MapOptions OPTIONS = MapOptions.defaults().withGroupsPerSubtable(2);
 

@@ -8,6 +8,7 @@ import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
+import io.leasehold.testkit.RunSeed;
 import io.leasehold.testkit.history.FifoQueue;
 import io.leasehold.testkit.history.History;
 import io.leasehold.testkit.history.Operation;
@@ -100,7 +101,7 @@ final class RemoteQueueSessionTest {
     void operationsOfSeveralSessionsAreLinearizable(Protection protection) throws InterruptedException {
         String name = "history " + protection;
         History history = new History();
-        long seed = System.nanoTime();
+        long seed = RunSeed.value();
         RemoteQueue.open(session, name, Codec.LONG, SMALL).close();
         run(SESSIONS, seed, (number, random) -> {
             History.Log log = history.log(number);
@@ -262,23 +263,28 @@ final class RemoteQueueSessionTest {
     void whatAClosedSessionReceivedIsDeliveredAgain() throws InterruptedException {
         QueueOptions options = SMALL.acknowledged(Duration.ofMillis(100));
         try (RemoteQueue<Integer> queue = RemoteQueue.open(session, "redelivered", Codec.INT, options)) {
-            queue.addAll(IntStream.range(0, 10).boxed().toList());
+            // A slow consumer may receive an element twice, so the test tracks which ones it has acknowledged.
+            List<Integer> unacknowledged = new ArrayList<>(IntStream.range(0, 10).boxed().toList());
+            queue.addAll(unacknowledged);
             try (Session other = Session.connect(node.address(), SessionOptions.defaults());
                     RemoteQueue<Integer> theirs = RemoteQueue.open(other, "redelivered", Codec.INT, options)) {
                 for (int i = 0; i < 5; i++) {
-                    Delivery<Integer> delivery = theirs.receive(Duration.ofSeconds(10));
+                    Delivery<Integer> delivery = theirs.receive(Duration.ofSeconds(60));
                     assertThat(delivery).isNotNull();
-                    assertThat(delivery.value() % 2 == 0 && delivery.acknowledge()).isEqualTo(delivery.value() % 2 == 0);
+                    if (delivery.value() % 2 == 0) {
+                        assertThat(delivery.acknowledge()).isTrue();
+                        assertThat(unacknowledged.remove(delivery.value())).isTrue();
+                    }
                 }
             }
             List<Integer> received = new ArrayList<>();
-            while (received.size() < 7) {
-                Delivery<Integer> delivery = queue.receive(Duration.ofSeconds(10));
+            while (received.size() < unacknowledged.size()) {
+                Delivery<Integer> delivery = queue.receive(Duration.ofSeconds(60));
                 assertThat(delivery).as("received so far: %s", received).isNotNull();
                 assertThat(delivery.acknowledge()).isTrue();
                 received.add(delivery.value());
             }
-            assertThat(received).containsExactlyInAnyOrder(1, 3, 5, 6, 7, 8, 9);
+            assertThat(received).containsExactlyInAnyOrderElementsOf(unacknowledged);
             assertThat(queue).isEmpty();
         }
     }

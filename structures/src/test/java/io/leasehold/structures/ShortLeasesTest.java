@@ -6,10 +6,12 @@ import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
+import io.leasehold.testkit.RunSeed;
 import io.leasehold.testkit.history.FifoQueue;
 import io.leasehold.testkit.history.Linearizability;
 import io.leasehold.testkit.history.Operation;
 import io.leasehold.testkit.history.Specification;
+import io.leasehold.testsupport.Tier;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,12 +27,13 @@ final class ShortLeasesTest {
             Duration.ofMillis(40), Duration.ofSeconds(1), false);
     private static final int SESSIONS = 2;
     private static final int THREADS = 4;
-    private static final Duration TIME = Duration.ofSeconds(8);
+    private static final Duration TIME = Duration.ofSeconds(Tier.of(1, 8));
+    private static final int OPERATIONS_MIN = 1_000;
 
     @ParameterizedTest
     @EnumSource(value = Protection.class, names = {"STRUCTURE", "BLOCK"})
     void operationsStartOverUnseen(Protection protection) throws InterruptedException {
-        long seed = Long.getLong("leasehold.hammer.seed", System.nanoTime());
+        long seed = Long.getLong("leasehold.hammer.seed", RunSeed.value());
         List<Operation> operations = new ArrayList<>();
         try (MemoryNode node = MemoryNode.start(NodeOptions.ofMemory(256 << 20))) {
             List<HammerClient> clients = new ArrayList<>();
@@ -64,7 +67,7 @@ final class ShortLeasesTest {
             int process = i;
             threads.add(Thread.ofPlatform().start(() -> {
                 try {
-                    client.run(process, THREADS, TIME);
+                    client.run(process, THREADS, OPERATIONS_MIN, HammerClient.after(TIME));
                 } catch (InterruptedException e) {
                     client.failure.compareAndSet(null, e);
                 }
@@ -92,7 +95,7 @@ final class ShortLeasesTest {
     }
 
     private static void check(List<Operation> operations, long seed) {
-        assertThat(operations).as("seed %s", seed).hasSizeGreaterThan(1_000);
+        assertThat(operations).as("seed %s", seed).hasSizeGreaterThan(OPERATIONS_MIN);
         try {
             Linearizability.checkEach(operations.stream().filter(operation -> !operation.object().equals("queue")).toList(),
                     Specification.MAP_ENTRY);

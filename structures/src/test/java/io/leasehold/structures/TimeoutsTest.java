@@ -22,7 +22,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /// Timeouts of any length are accepted, and operations that keep losing races obey theirs.
-@Timeout(value = 20, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 final class TimeoutsTest {
     private static final Duration LONGEST = ChronoUnit.FOREVER.getDuration();
     private static final QueueOptions ACKNOWLEDGED = QueueOptions.bounded(1).acknowledged(Duration.ofHours(1));

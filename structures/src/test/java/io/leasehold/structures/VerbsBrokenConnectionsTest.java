@@ -11,10 +11,12 @@ import io.leasehold.lease.SessionOptions;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.RdmaDevice;
 import io.leasehold.testkit.FragileDevice;
+import io.leasehold.testkit.RunSeed;
 import io.leasehold.testkit.WithRdmaDevice;
 import java.time.Duration;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -43,10 +45,20 @@ final class VerbsBrokenConnectionsTest {
         }
     }
 
+    /// Breaks connections in rounds of [#TIME] until there were enough breaks or the test is `over`, and returns their number.
+    private static int breakEnough(FragileDevice device, CompletableFuture<Void> over, Random random) {
+        int breaks = 0;
+        while (breaks <= BREAKS_MIN && !over.isDone()) {
+            CompletableFuture<Void> round = over.copy().completeOnTimeout(null, TIME.toSeconds(), TimeUnit.SECONDS);
+            breaks += device.breakUntil(round, random, LONGEST_PAUSE).join();
+        }
+        return breaks;
+    }
+
     @Test
     void operationsAreLinearizable() throws Exception {
         requireWindows();
-        long seed = Long.getLong("leasehold.hammer.seed", System.nanoTime());
+        long seed = Long.getLong("leasehold.hammer.seed", RunSeed.value());
         try (MemoryNode node = MemoryNode.start(NodeOptions.ofMemory(256 << 20).withDevice(DeviceOptions.verbs()));
                 FragileDevice device = FragileDevice.of(RdmaDevice.open(DeviceOptions.verbs()));
                 HammerCrew crew = new HammerCrew(seed)) {
@@ -54,9 +66,9 @@ final class VerbsBrokenConnectionsTest {
                 crew.join(Session.connect(device, node.address(), SessionOptions.defaults().withTimeouts(PATIENCE, PATIENCE)));
             }
             CompletableFuture<Void> over = new CompletableFuture<>();
-            CompletableFuture<Integer> breaks = device.breakUntil(over, new Random(seed), LONGEST_PAUSE);
+            CompletableFuture<Integer> breaks = CompletableFuture.supplyAsync(() -> breakEnough(device, over, new Random(seed)));
             try {
-                crew.work(THREADS, TIME);
+                crew.work(THREADS, OPERATIONS_MIN, breaks::isDone);
             } finally {
                 over.complete(null);
             }

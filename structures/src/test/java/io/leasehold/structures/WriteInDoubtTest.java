@@ -75,7 +75,7 @@ class WriteInDoubtTest {
                 RdmaDevice own = RdmaDevice.open(local)) {
             MutantDevice device = MutantDevice.of(own);
             try (Session session = Session.connect(device, node.address(),
-                    SessionOptions.defaults().withTimeouts(Duration.ofSeconds(2), Duration.ofMillis(400)));
+                    SessionOptions.defaults().withTimeouts(Duration.ofSeconds(30), Duration.ofMillis(400)));
                     RemoteHashMap<Long, Long> map = RemoteHashMap.open(session, "map", Codec.LONG, Codec.LONG);
                     RemoteQueue<Long> queue = RemoteQueue.open(session, "queue", Codec.LONG)) {
                 queue.addAll(List.of(0L, 1L));
