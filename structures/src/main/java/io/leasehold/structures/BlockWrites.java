@@ -22,7 +22,7 @@ final class BlockWrites {
 
     /// Adds a block that is allocated; [#end] has to follow. One that is too long is left to its owner.
     void add(Access access, OwnBlock<?, ?> block) {
-        int length = (int) ExtentAllocator.align(block.lengthBytes());
+        int length = (int) Memory.align(block.lengthBytes());
         if (length > TOGETHER_BYTES_MAX) {
             return;
         }

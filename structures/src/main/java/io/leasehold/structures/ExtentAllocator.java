@@ -96,13 +96,9 @@ final class ExtentAllocator {
         this.clock = clock;
     }
 
-    static long align(long bytes) {
-        return Math.max(Memory.GRANULE, (bytes + Memory.GRANULE - 1) & -Memory.GRANULE);
-    }
-
     /// The offset of a new block; if extents are leased, the lease of the one it lies in has a while to live.
     long allocate(int lengthBytes) {
-        long size = align(lengthBytes);
+        long size = Memory.align(lengthBytes);
         lock.lock();
         try {
             ArrayDeque<Long> reusable = abandoned.isEmpty() ? null : abandoned.get(size);
@@ -302,7 +298,7 @@ final class ExtentAllocator {
     ///
     /// @return whether it was kept
     boolean abandon(long offset, int lengthBytes) {
-        long size = align(lengthBytes);
+        long size = Memory.align(lengthBytes);
         lock.lock();
         try {
             Writable now = written.length == 0 ? null : written[written.length - 1];
@@ -326,7 +322,7 @@ final class ExtentAllocator {
     boolean reuse(long offset, int lengthBytes) {
         lock.lock();
         try {
-            ArrayDeque<Long> list = abandonedOf(align(lengthBytes));
+            ArrayDeque<Long> list = abandonedOf(Memory.align(lengthBytes));
             return list.size() < REUSED_MAX && list.add(offset);
         } finally {
             lock.unlock();

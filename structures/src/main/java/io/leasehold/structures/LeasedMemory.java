@@ -30,7 +30,6 @@ import org.jspecify.annotations.Nullable;
 /// Thread-safe. Reading and atomics go through leases on whole chunks, writing through exclusive leases on the extents that this
 /// session cuts its blocks from; [Protection] may narrow both to single blocks.
 final class LeasedMemory implements Memory {
-    private static final int NODE_SHIFT = 38;
     private static final long OFFSET_MASK = (1L << NODE_SHIFT) - 1;
     private static final int POOLED_ACCESSES = 256;
 
@@ -95,11 +94,6 @@ final class LeasedMemory implements Memory {
 
     static RemoteAddress unpack(long address) {
         return new RemoteAddress((int) (address >>> NODE_SHIFT), address & OFFSET_MASK);
-    }
-
-    /// The number of the node that an address is on.
-    static int node(long address) {
-        return (int) (address >>> NODE_SHIFT);
     }
 
     static long offset(long address) {
@@ -254,7 +248,7 @@ final class LeasedMemory implements Memory {
         if (protection == Protection.NONE && kind == HeapKind.DATA && extents.get(kind).reuse(offset(address), lengthBytes)) {
             return;
         }
-        retirements.add(new Extent(unpack(address), ExtentAllocator.align(lengthBytes)));
+        retirements.add(new Extent(unpack(address), Memory.align(lengthBytes)));
     }
 
     @Override

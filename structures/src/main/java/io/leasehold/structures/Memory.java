@@ -15,6 +15,18 @@ interface Memory extends AutoCloseable {
     int GRANULE = 64;
     /// See [#rootNear].
     int PART_ROOT_BYTES = 2048;
+    /// The bits of an address below its node number.
+    int NODE_SHIFT = 38;
+
+    /// The number of the node that an address is on.
+    static int node(long address) {
+        return (int) (address >>> NODE_SHIFT);
+    }
+
+    /// Rounds a length up to whole granules, and to at least one.
+    static long align(long bytes) {
+        return Math.max(GRANULE, (bytes + GRANULE - 1) & -GRANULE);
+    }
 
     /// The address of the root, which was zeroed when the heap was made; it may be read, CASed and FAAed by all.
     long root();

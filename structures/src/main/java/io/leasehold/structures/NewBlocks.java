@@ -42,7 +42,7 @@ final class NewBlocks {
 
     /// The offset of a new block, mostly under a lease to write it.
     long allocate(int lengthBytes) {
-        long size = ExtentAllocator.align(lengthBytes);
+        long size = Memory.align(lengthBytes);
         lock.lock();
         try {
             Ahead ofSize = ahead.computeIfAbsent(size, _ -> new Ahead());
@@ -90,7 +90,7 @@ final class NewBlocks {
     void abandon(long offset, int lengthBytes) {
         lock.lock();
         try {
-            ahead.computeIfAbsent(ExtentAllocator.align(lengthBytes), _ -> new Ahead()).offsets.addFirst(offset);
+            ahead.computeIfAbsent(Memory.align(lengthBytes), _ -> new Ahead()).offsets.addFirst(offset);
         } finally {
             lock.unlock();
         }

@@ -46,7 +46,7 @@ final class Outgoing<E> {
         if (ready == null || count > most) {
             abandon();
             ready = encode(most);
-        } else if (address != 0 && LeasedMemory.node(address) != LeasedMemory.node(beside)) {
+        } else if (address != 0 && Memory.node(address) != Memory.node(beside)) {
             abandon();
             image = ready;
         }

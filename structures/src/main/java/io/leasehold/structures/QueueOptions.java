@@ -19,8 +19,6 @@ public record QueueOptions(Protection protection, int capacity, int slotsPerSegm
         Duration timeout) {
     /// A capacity that is no bound.
     public static final int UNBOUNDED = Integer.MAX_VALUE;
-    /// Most slots of a segment.
-    static final int SLOTS_MAX = 1 << 15;
 
     /// Checks the ranges.
     public QueueOptions {
@@ -29,8 +27,8 @@ public record QueueOptions(Protection protection, int capacity, int slotsPerSegm
         if (capacity < 1) {
             throw new IllegalArgumentException("capacity " + capacity + " is less than 1");
         }
-        if (slotsPerSegment < 2 || slotsPerSegment > SLOTS_MAX) {
-            throw new IllegalArgumentException("slotsPerSegment " + slotsPerSegment + " is outside 2 to " + SLOTS_MAX);
+        if (slotsPerSegment < 2 || slotsPerSegment > SegmentLayout.SLOTS_MAX) {
+            throw new IllegalArgumentException("slotsPerSegment " + slotsPerSegment + " is outside 2 to " + SegmentLayout.SLOTS_MAX);
         }
         if (visibility.compareTo(Duration.ofMillis(1)) < 0 || visibility.compareTo(Duration.ofDays(1)) > 0) {
             throw new IllegalArgumentException("visibility " + visibility + " is outside 1 ms to 1 day");

@@ -67,7 +67,7 @@ record QueueShape(int capacity, int slots, DeliveryMode delivery, long visibilit
         int slots = root.get(INT, SLOTS_AT);
         long delivery = root.get(LONG, DELIVERY_AT);
         DeliveryMode mode = Arrays.stream(DeliveryMode.values()).filter(each -> code(each) == delivery).findFirst().orElse(null);
-        if (nameBytes < 1 || nameBytes > CODEC_BYTES_MAX || capacity < 1 || slots < 2 || slots > QueueOptions.SLOTS_MAX
+        if (nameBytes < 1 || nameBytes > CODEC_BYTES_MAX || capacity < 1 || slots < 2 || slots > SegmentLayout.SLOTS_MAX
                 || mode == null) {
             throw new IllegalArgumentException("the root of queue '" + queue + "' is damaged: capacity " + capacity + ", " + slots
                     + " slots, delivery " + delivery + ", a codec name of " + nameBytes + " bytes; destroy the queue and make it anew");
@@ -95,6 +95,15 @@ record QueueShape(int capacity, int slots, DeliveryMode delivery, long visibilit
         return switch (mode) {
             case AT_MOST_ONCE -> 0;
             case ACKNOWLEDGED -> 1;
+        };
+    }
+
+    /// Returns the name of the segment pointer at this offset of the root.
+    static String pointerName(int at) {
+        return switch (at) {
+            case HEAD_AT -> "head";
+            case TAIL_AT -> "tail";
+            default -> "first";
         };
     }
 

@@ -25,6 +25,8 @@ import java.nio.ByteOrder;
 ///
 /// @param slots the number of slots
 record SegmentLayout(int slots) {
+    /// Most slots of a segment.
+    static final int SLOTS_MAX = 1 << 15;
     static final int NEXT_AT = 0;
     static final int SERIAL_AT = 8;
     static final int SLOTS_AT = 64;

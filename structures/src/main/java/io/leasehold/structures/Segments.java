@@ -168,7 +168,7 @@ final class Segments {
     private boolean hasMoved(Access access, int position, int at, long segment, long next) {
         boolean moved = access.previous(position) == segment;
         if (moved) {
-            StructureEvents.turned(memory.root(), at, SegmentLayout.serial(next));
+            StructureEvents.turned(memory.root(), QueueShape.pointerName(at), SegmentLayout.serial(next));
         }
         return moved;
     }

@@ -98,7 +98,7 @@ final class SpreadAccess implements Access {
     }
 
     private Part at(long address) {
-        int target = LeasedMemory.node(address);
+        int target = Memory.node(address);
         if (node != NONE && node != target) {
             stage++;
         }
@@ -156,7 +156,7 @@ final class SpreadAccess implements Access {
     /// No step: it goes with whatever stage is there, and is looked at when all have ended.
     @Override
     public void rely(long address) {
-        part(LeasedMemory.node(address)).access.rely(address);
+        part(Memory.node(address)).access.rely(address);
     }
 
     @Override

@@ -241,7 +241,7 @@ final class SpreadMemory implements Memory {
 
     @Override
     public long rootNear(long near) {
-        return part(LeasedMemory.node(near)).root();
+        return part(Memory.node(near)).root();
     }
 
     /// One round trip.
@@ -279,7 +279,7 @@ final class SpreadMemory implements Memory {
 
     @Override
     public boolean mayRely(long address, long since) {
-        LeasedMemory part = parts.get(LeasedMemory.node(address));
+        LeasedMemory part = parts.get(Memory.node(address));
         return part != null && part.mayRely(address, since);
     }
 
@@ -293,7 +293,7 @@ final class SpreadMemory implements Memory {
         if (near == 0) {
             return allocate(kind, lengthBytes);
         }
-        int node = LeasedMemory.node(near);
+        int node = Memory.node(near);
         try {
             return part(node).allocate(kind, lengthBytes);
         } catch (CapacityException | NodeUnavailableException e) {
@@ -303,7 +303,7 @@ final class SpreadMemory implements Memory {
 
     @Override
     public long allocateBeside(HeapKind kind, int lengthBytes, long near) {
-        return part(LeasedMemory.node(near)).allocate(kind, lengthBytes);
+        return part(Memory.node(near)).allocate(kind, lengthBytes);
     }
 
     /// @param tried the node that was tried before, or −1
@@ -324,14 +324,14 @@ final class SpreadMemory implements Memory {
 
     @Override
     public boolean mayRetireTogether(long address, long lengthBytes) {
-        LeasedMemory part = parts.get(LeasedMemory.node(address));
+        LeasedMemory part = parts.get(Memory.node(address));
         return part != null && part.mayRetireTogether(address, lengthBytes);
     }
 
     @Override
     public void retire(HeapKind kind, long address, int lengthBytes) {
         try {
-            part(LeasedMemory.node(address)).retire(kind, address, lengthBytes);
+            part(Memory.node(address)).retire(kind, address, lengthBytes);
         } catch (LeaseException | IllegalStateException e) {
             LOG.log(Level.DEBUG, "'" + heap.name() + "': a block on a node that is gone was not given back", e);
         }
@@ -340,7 +340,7 @@ final class SpreadMemory implements Memory {
     @Override
     public void abandon(HeapKind kind, long address, int lengthBytes) {
         try {
-            part(LeasedMemory.node(address)).abandon(kind, address, lengthBytes);
+            part(Memory.node(address)).abandon(kind, address, lengthBytes);
         } catch (LeaseException | IllegalStateException e) {
             LOG.log(Level.DEBUG, "'" + heap.name() + "': a block on a node that is gone was not given back", e);
         }
@@ -348,7 +348,7 @@ final class SpreadMemory implements Memory {
 
     @Override
     public Exclusive exclusive(long address, long lengthBytes, Duration patience) {
-        return part(LeasedMemory.node(address)).exclusive(address, lengthBytes, patience);
+        return part(Memory.node(address)).exclusive(address, lengthBytes, patience);
     }
 
     @Override

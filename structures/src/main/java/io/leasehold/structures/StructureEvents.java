@@ -60,15 +60,11 @@ final class StructureEvents {
     }
 
     /// A client has moved a pointer of a queue's root to the segment with this serial.
-    static void turned(long root, int pointerAt, long serial) {
+    static void turned(long root, String pointer, long serial) {
         if (FlightRecorder.isInitialized() && Sample.SEGMENT_TURN.isEnabled()) {
             SegmentTurn event = new SegmentTurn();
             event.root = root;
-            event.pointer = switch (pointerAt) {
-                case QueueShape.HEAD_AT -> "head";
-                case QueueShape.TAIL_AT -> "tail";
-                default -> "first";
-            };
+            event.pointer = pointer;
             event.serial = serial;
             event.commit();
         }
