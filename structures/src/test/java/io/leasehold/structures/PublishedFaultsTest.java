@@ -2,7 +2,6 @@ package io.leasehold.structures;
 
 import static io.leasehold.testkit.simulation.PlantedFault.Change.SKIPPED;
 import static io.leasehold.testkit.simulation.PlantedFault.Change.SKIPPED_AS_TRUE;
-import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.lease.HeapKind;
 import io.leasehold.testkit.simulation.FaultyPackage;
@@ -10,7 +9,6 @@ import io.leasehold.testkit.simulation.PlantedFault;
 import io.leasehold.testkit.simulation.PlantedFault.Change;
 import java.lang.foreign.MemorySegment;
 import java.util.List;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -26,53 +24,73 @@ final class PublishedFaultsTest {
     /// What was published, in place of what is here.
     enum Published {
         /// Two insertions of one key both stay.
-        P1(MAP, "p1TwoInsertionsOfOneKeyLeaveOneSlot", in("MapOperation.decideAbsent", "hasRivals", SKIPPED)),
+        P1(MAP, "p1TwoInsertionsOfOneKeyLeaveOneSlot", "Expected size: 1 but was: 2",
+                in("MapOperation.decideAbsent", "hasRivals", SKIPPED)),
         /// An insertion is seen before it is decided, and may be taken back.
-        P2(MAP, "p2AnUndecidedInsertionIsNeverSeen", in("OwnBlock.claim", "claim", by("claimAsIfDecided"))),
+        P2(MAP, "p2AnUndecidedInsertionIsNeverSeen", "not expected:.*slow",
+                in("OwnBlock.claim", "claim", by("claimAsIfDecided"))),
         /// So it can be updated before it is taken back.
-        P3(MAP, "p3NoUpdateIsLostToADuplicate", in("OwnBlock.claim", "claim", by("claimAsIfDecided"))),
+        P3(MAP, "p3NoUpdateIsLostToADuplicate", "not expected:.*3",
+                in("OwnBlock.claim", "claim", by("claimAsIfDecided"))),
         /// A subtable takes insertions while it is copied.
-        P4(MAP, "p4AnInsertionBetweenCopyAndForwardWaits", in("Resizer$Attempt.replace", "freeze", SKIPPED)),
+        P4(MAP, "p4AnInsertionBetweenCopyAndForwardWaits", "Expecting code to raise a throwable",
+                in("Resizer$Attempt.replace", "freeze", SKIPPED)),
         /// And updates.
-        P5(MAP, "p5AnUpdateBetweenCopyAndForwardWaits", in("MapOperation.decidePresent", "isFrozen", SKIPPED)),
+        P5(MAP, "p5AnUpdateBetweenCopyAndForwardWaits", "Expecting code to raise a throwable",
+                in("MapOperation.decidePresent", "isFrozen", SKIPPED)),
         /// Entries are not to be seen while they move.
-        P6(MAP, "p6NoEntryFlickersWhileItsSubtableIsSplit", in("Candidates.collect", "isTentative", by("isTentativeOrMoves"))),
+        P6(MAP, "p6NoEntryFlickersWhileItsSubtableIsSplit", "expected: .value.*but was: null",
+                in("Candidates.collect", "isTentative", by("isTentativeOrMoves"))),
         /// Nobody succeeds who has died while he held the lock.
-        P7(MAP, "p7ASplitterThatDiesAtAnyStepHoldsUpNobody", in("Resizer.finish", "settle", SKIPPED)),
+        P7(MAP, "p7ASplitterThatDiesAtAnyStepHoldsUpNobody", "LeaseConflictException: put of map .* did not end",
+                in("Resizer.finish", "settle", SKIPPED)),
         /// A word comes back with its block.
-        P8(MAP, "p8AStaleSwapFailsWhenTheBlockIsBackInTheSlot", in("SlotWord.entry", "nextVersion", SKIPPED)),
+        P8(MAP, "p8AStaleSwapFailsWhenTheBlockIsBackInTheSlot", "to be false but was true",
+                in("SlotWord.entry", "nextVersion", SKIPPED)),
         /// A block is given back twice.
-        P9(MAP, "p9EachBlockIsFreedOnce", in("MapOperation.won", "retire", by("retireTwice"))),
+        P9(MAP, "p9EachBlockIsFreedOnce", "is retired already",
+                in("MapOperation.won", "retire", by("retireTwice"))),
         /// Keys are compared as far as the shorter one goes.
-        P10(MAP, "p10AKeyIsNotItsPrefix", in("Candidates.take", "hash", SKIPPED), in("Candidates.take", "keyBytes", SKIPPED),
+        P10(MAP, "p10AKeyIsNotItsPrefix", "expected: null.*but was: .prefix",
+                in("Candidates.take", "hash", SKIPPED), in("Candidates.take", "keyBytes", SKIPPED),
                 in("Candidates.take", "hasKeyOf", by("beginsWithKeyOf"))),
         /// Words are written that others swap.
-        P11(MAP, "p11WordsThatAreSwappedAreNeverWritten", in("HeldSubtable.forward", "add", by("addTwoWords"))),
+        P11(MAP, "p11WordsThatAreSwappedAreNeverWritten", "not to contain",
+                in("HeldSubtable.forward", "add", by("addTwoWords"))),
         /// A length has 8 bits.
-        P12(MAP, "p12ValuesOfAllLengthsFit", in("SlotWord.unitsOf", "min", by("lowestBits"))),
+        P12(MAP, "p12ValuesOfAllLengthsFit", "a block of map .* is damaged",
+                in("SlotWord.unitsOf", "min", by("lowestBits"))),
         /// The whole directory is read each time.
-        P13(MAP, "p13ADirectoryThatIsOutOfDateIsReadAgainInPart", in("Directory.post", "index", SKIPPED),
+        P13(MAP, "p13ADirectoryThatIsOutOfDateIsReadAgainInPart", "Expecting all elements of:.*kind=INDEX",
+                in("Directory.post", "index", SKIPPED),
                 in("Directory.post", "min", by("second"))),
 
         /// An element can be taken before it is written.
-        Q1(QUEUE, "aSlotThatIsNotYetFilledIsNotTaken", in("QueueTail$Putting.addRun", "addWrite", SKIPPED)),
+        Q1(QUEUE, "aSlotThatIsNotYetFilledIsNotTaken", "element block is damaged",
+                in("QueueTail$Putting.addRun", "addWrite", SKIPPED)),
         /// Who takes one element takes its segment away from those who still put into it.
-        Q2(QUEUE, "whatIsPutIntoAPartlyTakenSegmentIsFound", in("QueueHead$Operation.step", "slots", SKIPPED_AS_TRUE)),
+        Q2(QUEUE, "whatIsPutIntoAPartlyTakenSegmentIsFound", "got, seed .*could not find",
+                in("QueueHead$Operation.step", "slots", SKIPPED_AS_TRUE)),
         /// A pointer is written that others swap.
-        Q3(QUEUE, "nobodyWritesToWordsThatOthersChange", in("Segments.advance", "compareAndSwap", by("write"))),
+        Q3(QUEUE, "nobodyWritesToWordsThatOthersChange", "Expecting empty but was: ..WRITE at",
+                in("Segments.advance", "compareAndSwap", by("write"))),
         /// All wait for who has appended a segment to move the tail.
-        Q4(QUEUE, "aProducerThatDiesBetweenLinkingAndMovingTheTailHangsNobody",
+        Q4(QUEUE, "aProducerThatDiesBetweenLinkingAndMovingTheTailHangsNobody", "gave up .* about to move the tail",
                 in("QueueTail$Putting.extend", "successor", by("successorOnceTheTailHasMoved"))),
         /// All elements are taken into one buffer.
-        Q5(QUEUE, "threadsTakeIntoMemoryOfTheirOwn", in("RunBlocks$Elements.get", "decode", by("decodeIntoOneBuffer")));
+        Q5(QUEUE, "threadsTakeIntoMemoryOfTheirOwn", "contents of the taken elements",
+                in("RunBlocks$Elements.get", "decode", by("decodeIntoOneBuffer")));
 
         private final Class<?> test;
         private final String method;
+        /// A regular expression for the failure that the fault causes.
+        private final String expected;
         private final List<PlantedFault> faults;
 
-        Published(Class<?> test, String method, PlantedFault... faults) {
+        Published(Class<?> test, String method, String expected, PlantedFault... faults) {
             this.test = test;
             this.method = method;
+            this.expected = expected;
             this.faults = List.of(faults);
         }
 
@@ -85,20 +103,10 @@ final class PublishedFaultsTest {
         }
     }
 
-    private static List<Throwable> failures(Published published, List<PlantedFault> faults) {
-        return new FaultyPackage(PublishedFaultsTest.class, faults).failures(published.test, published.method);
-    }
-
     @ParameterizedTest
     @EnumSource
     void isNoticed(Published published) {
-        assertThat(failures(published, published.faults)).isNotEmpty();
-    }
-
-    /// It is the faults that are noticed, and not that classes are loaded anew.
-    @Test
-    void nothingIsNoticedWithoutFaults() {
-        assertThat(failures(Published.Q1, List.of())).isEmpty();
+        FaultyPackage.assertDetects(PublishedFaultsTest.class, published.faults, published.test, published.method, published.expected);
     }
 
     // ---- what is called in place of what is here

@@ -152,10 +152,11 @@ final class QueueFaultsTest {
             for (Thread thread : threads) {
                 thread.join();
             }
-            assertThat(taken).hasSize(count).allSatisfy(element -> assertThat(element).isEqualTo(filled(element[0])));
+            assertThat(taken).hasSize(count).as("contents of the taken elements")
+                    .allSatisfy(element -> assertThat(element).isEqualTo(filled(element[0])));
             int[] seen = new int[256];
             taken.forEach(element -> seen[element[0] & 0xFF]++);
-            assertThat(seen).containsOnly(1, 2);
+            assertThat(seen).as("contents of the taken elements").containsOnly(1, 2);
         }
     }
 
