@@ -1,5 +1,6 @@
 package io.leasehold.structures;
 
+import io.leasehold.structures.internal.async.AsyncWorkers;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Map;

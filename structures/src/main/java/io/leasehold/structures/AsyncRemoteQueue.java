@@ -1,5 +1,8 @@
 package io.leasehold.structures;
 
+import io.leasehold.structures.internal.async.AsyncWorkers;
+import io.leasehold.structures.internal.memory.Durations;
+import io.leasehold.structures.internal.queue.Taken;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;

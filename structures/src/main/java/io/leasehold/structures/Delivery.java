@@ -1,5 +1,9 @@
 package io.leasehold.structures;
 
+import io.leasehold.structures.internal.queue.QueueScan;
+import io.leasehold.structures.internal.queue.Segments;
+import io.leasehold.structures.internal.queue.layout.ElementPlace;
+import io.leasehold.structures.internal.queue.layout.QueueSlot;
 import java.util.concurrent.locks.ReentrantLock;
 
 /// An element that was received from a queue with [DeliveryMode#ACKNOWLEDGED] and is still in it, out of sight of other

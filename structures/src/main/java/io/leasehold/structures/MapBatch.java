@@ -1,6 +1,9 @@
 package io.leasehold.structures;
 
 import io.leasehold.lease.LeaseException;
+import io.leasehold.structures.internal.map.Change;
+import io.leasehold.structures.internal.map.MapDriver;
+import io.leasehold.structures.internal.value.Stored;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;

@@ -1,5 +1,6 @@
 package io.leasehold.structures;
 
+import io.leasehold.structures.internal.value.Stored;
 import java.util.Map;
 
 /// An entry as an iterator met it; setting its value writes to the map.

@@ -1,5 +1,7 @@
 package io.leasehold.structures;
 
+import io.leasehold.structures.internal.map.MapScan;
+import io.leasehold.structures.internal.value.Stored;
 import java.util.Iterator;
 import java.util.List;
 import java.util.NoSuchElementException;

@@ -1,5 +1,6 @@
 package io.leasehold.structures;
 
+import io.leasehold.structures.internal.queue.layout.SegmentLayout;
 import java.time.Duration;
 import java.util.Objects;
 

@@ -2,6 +2,15 @@ package io.leasehold.structures;
 
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.Session;
+import io.leasehold.structures.internal.async.AsyncWorkers;
+import io.leasehold.structures.internal.map.Change;
+import io.leasehold.structures.internal.map.JanitorSchedule;
+import io.leasehold.structures.internal.map.MapDriver;
+import io.leasehold.structures.internal.map.Remapping;
+import io.leasehold.structures.internal.map.layout.MapRoot;
+import io.leasehold.structures.internal.map.resize.Resizer;
+import io.leasehold.structures.internal.map.state.MapContext;
+import io.leasehold.structures.internal.memory.Memory;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;

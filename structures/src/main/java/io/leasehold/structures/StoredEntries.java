@@ -1,5 +1,12 @@
 package io.leasehold.structures;
 
+import io.leasehold.structures.internal.map.Change;
+import io.leasehold.structures.internal.map.MapDriver;
+import io.leasehold.structures.internal.map.MapScan;
+import io.leasehold.structures.internal.map.Remapping;
+import io.leasehold.structures.internal.map.state.MapContext;
+import io.leasehold.structures.internal.value.Equality;
+import io.leasehold.structures.internal.value.Stored;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.util.Collection;

@@ -1,6 +1,7 @@
 package io.leasehold.structures;
 
 import com.google.common.collect.Iterators;
+import io.leasehold.structures.internal.value.Stored;
 import java.util.AbstractCollection;
 import java.util.Collection;
 import java.util.Iterator;

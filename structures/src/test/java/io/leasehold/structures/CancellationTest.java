@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.leasehold.structures.internal.map.layout.MapRoot;
+import io.leasehold.structures.internal.memory.SimulatedMemory;
 import io.leasehold.testkit.Await;
 import java.time.Duration;
 import java.util.concurrent.CancellationException;

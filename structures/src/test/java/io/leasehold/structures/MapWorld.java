@@ -1,6 +1,16 @@
 package io.leasehold.structures;
 
 import io.leasehold.lease.HeapKind;
+import io.leasehold.structures.internal.map.layout.MapRoot;
+import io.leasehold.structures.internal.map.layout.SlotWord;
+import io.leasehold.structures.internal.map.layout.SubtableShape;
+import io.leasehold.structures.internal.map.resize.Resizer;
+import io.leasehold.structures.internal.map.state.MapContext;
+import io.leasehold.structures.internal.memory.Access;
+import io.leasehold.structures.internal.memory.Memory;
+import io.leasehold.structures.internal.memory.Schedule;
+import io.leasehold.structures.internal.memory.SimulatedMemory;
+import io.leasehold.structures.internal.memory.SimulatedNode;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.time.Duration;

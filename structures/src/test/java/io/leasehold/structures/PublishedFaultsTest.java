@@ -4,6 +4,14 @@ import static io.leasehold.testkit.simulation.PlantedFault.Change.SKIPPED;
 import static io.leasehold.testkit.simulation.PlantedFault.Change.SKIPPED_AS_TRUE;
 
 import io.leasehold.lease.HeapKind;
+import io.leasehold.structures.internal.map.BlockImage;
+import io.leasehold.structures.internal.map.layout.KeyValueBlock;
+import io.leasehold.structures.internal.map.layout.SlotWord;
+import io.leasehold.structures.internal.memory.Access;
+import io.leasehold.structures.internal.memory.Exclusive;
+import io.leasehold.structures.internal.memory.Memory;
+import io.leasehold.structures.internal.memory.StaleAccess;
+import io.leasehold.structures.internal.queue.Segments;
 import io.leasehold.testkit.simulation.FaultyPackage;
 import io.leasehold.testkit.simulation.PlantedFault;
 import io.leasehold.testkit.simulation.PlantedFault.Change;
@@ -16,7 +24,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /// The published faults of RACE hashing (P) and of queues on remote memory (Q): each has a test, which passes, and which fails as soon
 /// as the library behaves as others have published it.
 @Timeout(120)
-final class PublishedFaultsTest {
+public final class PublishedFaultsTest {
     private static final Class<?> MAP = RemoteHashMapFaultsTest.class;
     private static final Class<?> QUEUE = QueueFaultsTest.class;
     private static final byte[] BUFFER = new byte[300];
@@ -25,61 +33,61 @@ final class PublishedFaultsTest {
     enum Published {
         /// Two insertions of one key both stay.
         P1(MAP, "p1TwoInsertionsOfOneKeyLeaveOneSlot", "Expected size: 1 but was: 2",
-                in("MapOperation.decideAbsent", "hasRivals", SKIPPED)),
+                in("map.MapOperation.decideAbsent", "hasRivals", SKIPPED)),
         /// An insertion is seen before it is decided, and may be taken back.
         P2(MAP, "p2AnUndecidedInsertionIsNeverSeen", "not expected:.*slow",
-                in("OwnBlock.claim", "claim", by("claimAsIfDecided"))),
+                in("map.OwnBlock.claim", "claim", by("claimAsIfDecided"))),
         /// So it can be updated before it is taken back.
         P3(MAP, "p3NoUpdateIsLostToADuplicate", "not expected:.*3",
-                in("OwnBlock.claim", "claim", by("claimAsIfDecided"))),
+                in("map.OwnBlock.claim", "claim", by("claimAsIfDecided"))),
         /// A subtable takes insertions while it is copied.
         P4(MAP, "p4AnInsertionBetweenCopyAndForwardWaits", "Expecting code to raise a throwable",
-                in("Resizer$Attempt.replace", "freeze", SKIPPED)),
+                in("map.resize.Resizer$Attempt.replace", "freeze", SKIPPED)),
         /// And updates.
         P5(MAP, "p5AnUpdateBetweenCopyAndForwardWaits", "Expecting code to raise a throwable",
-                in("MapOperation.decidePresent", "isFrozen", SKIPPED)),
+                in("map.MapOperation.decidePresent", "isFrozen", SKIPPED)),
         /// Entries are not to be seen while they move.
         P6(MAP, "p6NoEntryFlickersWhileItsSubtableIsSplit", "expected: .value.*but was: null",
-                in("Candidates.collect", "isTentative", by("isTentativeOrMoves"))),
+                in("map.Candidates.collect", "isTentative", by("isTentativeOrMoves"))),
         /// Nobody succeeds who has died while he held the lock.
         P7(MAP, "p7ASplitterThatDiesAtAnyStepHoldsUpNobody", "LeaseConflictException: put of map .* did not end",
-                in("Resizer.finish", "settle", SKIPPED)),
+                in("map.resize.Resizer.finish", "settle", SKIPPED)),
         /// A word comes back with its block.
         P8(MAP, "p8AStaleSwapFailsWhenTheBlockIsBackInTheSlot", "to be false but was true",
-                in("SlotWord.entry", "nextVersion", SKIPPED)),
+                in("map.layout.SlotWord.entry", "nextVersion", SKIPPED)),
         /// A block is given back twice.
         P9(MAP, "p9EachBlockIsFreedOnce", "is retired already",
-                in("MapOperation.won", "retire", by("retireTwice"))),
+                in("map.MapOperation.won", "retire", by("retireTwice"))),
         /// Keys are compared as far as the shorter one goes.
         P10(MAP, "p10AKeyIsNotItsPrefix", "expected: null.*but was: .prefix",
-                in("Candidates.take", "hash", SKIPPED), in("Candidates.take", "keyBytes", SKIPPED),
-                in("Candidates.take", "hasKeyOf", by("beginsWithKeyOf"))),
+                in("map.Candidates.take", "hash", SKIPPED), in("map.Candidates.take", "keyBytes", SKIPPED),
+                in("map.Candidates.take", "hasKeyOf", by("beginsWithKeyOf"))),
         /// Words are written that others swap.
         P11(MAP, "p11WordsThatAreSwappedAreNeverWritten", "not to contain",
-                in("HeldSubtable.forward", "add", by("addTwoWords"))),
+                in("map.resize.HeldSubtable.forward", "add", by("addTwoWords"))),
         /// A length has 8 bits.
         P12(MAP, "p12ValuesOfAllLengthsFit", "a block of map .* is damaged",
-                in("SlotWord.unitsOf", "min", by("lowestBits"))),
+                in("map.layout.SlotWord.unitsOf", "min", by("lowestBits"))),
         /// The whole directory is read each time.
         P13(MAP, "p13ADirectoryThatIsOutOfDateIsReadAgainInPart", "Expecting all elements of:.*kind=INDEX",
-                in("Directory.post", "index", SKIPPED),
-                in("Directory.post", "min", by("second"))),
+                in("map.state.Directory.post", "index", SKIPPED),
+                in("map.state.Directory.post", "min", by("second"))),
 
         /// An element can be taken before it is written.
         Q1(QUEUE, "aSlotThatIsNotYetFilledIsNotTaken", "element block is damaged",
-                in("QueueTail$Putting.addRun", "addWrite", SKIPPED)),
+                in("queue.QueueTail$Putting.addRun", "addWrite", SKIPPED)),
         /// Who takes one element takes its segment away from those who still put into it.
         Q2(QUEUE, "whatIsPutIntoAPartlyTakenSegmentIsFound", "got, seed .*could not find",
-                in("QueueHead$Operation.step", "slots", SKIPPED_AS_TRUE)),
+                in("queue.QueueHead$Operation.step", "slots", SKIPPED_AS_TRUE)),
         /// A pointer is written that others swap.
         Q3(QUEUE, "nobodyWritesToWordsThatOthersChange", "Expecting empty but was: ..WRITE at",
-                in("Segments.advance", "compareAndSwap", by("write"))),
+                in("queue.Segments.advance", "compareAndSwap", by("write"))),
         /// All wait for who has appended a segment to move the tail.
         Q4(QUEUE, "aProducerThatDiesBetweenLinkingAndMovingTheTailHangsNobody", "gave up .* about to move the tail",
-                in("QueueTail$Putting.extend", "successor", by("successorOnceTheTailHasMoved"))),
+                in("queue.QueueTail$Putting.extend", "successor", by("successorOnceTheTailHasMoved"))),
         /// All elements are taken into one buffer.
         Q5(QUEUE, "threadsTakeIntoMemoryOfTheirOwn", "contents of the taken elements",
-                in("RunBlocks$Elements.get", "decode", by("decodeIntoOneBuffer")));
+                in("queue.layout.RunBlocks$Elements.get", "decode", by("decodeIntoOneBuffer")));
 
         private final Class<?> test;
         private final String method;
@@ -95,7 +103,7 @@ final class PublishedFaultsTest {
         }
 
         private static PlantedFault in(String place, String call, Change change) {
-            return PlantedFault.in(PublishedFaultsTest.class.getPackageName() + "." + place, call, change);
+            return PlantedFault.in(PublishedFaultsTest.class.getPackageName() + ".internal." + place, call, change);
         }
 
         private static Change by(String method) {
@@ -109,44 +117,44 @@ final class PublishedFaultsTest {
         FaultyPackage.assertDetects(PublishedFaultsTest.class, published.faults, published.test, published.method, published.expected);
     }
 
-    // ---- what is called in place of what is here
+    // ---- what is called in place of what is here; public, because the faulty classes are in other packages
 
-    static long claimAsIfDecided(long empty, int fingerprint, int units, long block) {
+    public static long claimAsIfDecided(long empty, int fingerprint, int units, long block) {
         return SlotWord.commit(SlotWord.claim(empty, fingerprint, units, block));
     }
 
-    static boolean isTentativeOrMoves(long word) {
+    public static boolean isTentativeOrMoves(long word) {
         return SlotWord.isTentative(word) || SlotWord.isFrozen(word);
     }
 
-    static void retireTwice(Memory memory, HeapKind kind, long address, int lengthBytes) {
+    public static void retireTwice(Memory memory, HeapKind kind, long address, int lengthBytes) {
         memory.retire(kind, address, lengthBytes);
         memory.retire(kind, address, lengthBytes);
     }
 
-    static boolean beginsWithKeyOf(BlockImage<?, ?> image, MemorySegment block) {
+    public static boolean beginsWithKeyOf(BlockImage<?, ?> image, MemorySegment block) {
         int end = KeyValueBlock.HEADER_BYTES + Math.min(image.keyBytes(), KeyValueBlock.keyBytes(block));
         return MemorySegment.mismatch(image.block(), KeyValueBlock.HEADER_BYTES, end, block, KeyValueBlock.HEADER_BYTES, end) < 0;
     }
 
-    static void addTwoWords(Exclusive right, long address, long word) {
+    public static void addTwoWords(Exclusive right, long address, long word) {
         right.add(address, word);
         right.add(address + Long.BYTES, 0);
     }
 
-    static int lowestBits(int units, int mask) {
+    public static int lowestBits(int units, int mask) {
         return units & mask;
     }
 
-    static int second(int first, int second) {
+    public static int second(int first, int second) {
         return second;
     }
 
-    static int write(Access access, long address, long expected, long desired) {
+    public static int write(Access access, long address, long expected, long desired) {
         return access.write(HeapKind.INDEX, address, MemorySegment.ofArray(new long[] {desired}));
     }
 
-    static long successorOnceTheTailHasMoved(Segments segments, Access access, long segment, int position) {
+    public static long successorOnceTheTailHasMoved(Segments segments, Access access, long segment, int position) {
         long next = segments.successor(access, segment, position);
         if (next != 0 && Segments.word(access, position + 1) == segment) {
             throw new StaleAccess("another producer is about to move the tail", null);
@@ -154,7 +162,7 @@ final class PublishedFaultsTest {
         return next;
     }
 
-    static Object decodeIntoOneBuffer(Codec<?> codec, MemorySegment from) {
+    public static Object decodeIntoOneBuffer(Codec<?> codec, MemorySegment from) {
         from.asByteBuffer().get(BUFFER);
         return BUFFER;
     }

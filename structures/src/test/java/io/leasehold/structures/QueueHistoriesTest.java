@@ -1,5 +1,6 @@
 package io.leasehold.structures;
 
+import io.leasehold.structures.internal.memory.SimulatedMemory;
 import io.leasehold.testsupport.Tier;
 import java.util.Random;
 import org.junit.jupiter.api.Test;

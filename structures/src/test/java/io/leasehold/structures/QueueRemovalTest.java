@@ -3,6 +3,7 @@ package io.leasehold.structures;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.lease.OutcomeUnknownException;
+import io.leasehold.structures.internal.memory.SimulatedMemory;
 import io.leasehold.testsupport.Tier;
 import java.util.ArrayList;
 import java.util.Iterator;

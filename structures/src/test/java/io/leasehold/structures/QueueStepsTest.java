@@ -2,6 +2,9 @@ package io.leasehold.structures;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasehold.structures.internal.memory.Schedule;
+import io.leasehold.structures.internal.memory.SimulatedMemory;
+import io.leasehold.structures.internal.memory.SimulatedNode;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;

@@ -1,6 +1,7 @@
 package io.leasehold.structures;
 
 import io.leasehold.lease.OutcomeUnknownException;
+import io.leasehold.structures.internal.memory.Schedule;
 import io.leasehold.testkit.history.History;
 import io.leasehold.testkit.history.Operation;
 import io.leasehold.testkit.history.Operation.Kind;

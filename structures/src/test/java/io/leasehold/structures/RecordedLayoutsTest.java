@@ -3,6 +3,17 @@ package io.leasehold.structures;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasehold.structures.internal.map.layout.HeaderWord;
+import io.leasehold.structures.internal.map.layout.KeyValueBlock;
+import io.leasehold.structures.internal.map.layout.MapRoot;
+import io.leasehold.structures.internal.map.layout.SlotWord;
+import io.leasehold.structures.internal.memory.Schedule;
+import io.leasehold.structures.internal.memory.SimulatedMemory;
+import io.leasehold.structures.internal.memory.SimulatedNode;
+import io.leasehold.structures.internal.queue.layout.QueueShape;
+import io.leasehold.structures.internal.queue.layout.QueueSlot;
+import io.leasehold.structures.internal.queue.layout.RunBlocks;
+import io.leasehold.structures.internal.queue.layout.SegmentLayout;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.time.Duration;

@@ -2,6 +2,8 @@ package io.leasehold.structures;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasehold.structures.internal.map.MapDriver;
+import io.leasehold.structures.internal.memory.SimulatedMemory;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;

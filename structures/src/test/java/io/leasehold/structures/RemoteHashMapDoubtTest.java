@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasehold.lease.Failures;
 import io.leasehold.lease.OutcomeUnknownException;
+import io.leasehold.structures.internal.memory.SimulatedMemory;
+import io.leasehold.structures.internal.memory.WatchedMemory;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

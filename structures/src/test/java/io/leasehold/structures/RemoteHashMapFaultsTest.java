@@ -5,6 +5,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasehold.lease.HeapKind;
 import io.leasehold.lease.LeaseConflictException;
+import io.leasehold.structures.internal.map.layout.HashBits;
+import io.leasehold.structures.internal.map.layout.MapRoot;
+import io.leasehold.structures.internal.map.layout.SlotWord;
+import io.leasehold.structures.internal.map.resize.Resizer;
+import io.leasehold.structures.internal.map.state.Directory;
+import io.leasehold.structures.internal.map.state.MapContext;
+import io.leasehold.structures.internal.memory.Schedule;
+import io.leasehold.structures.internal.memory.SimulatedMemory;
+import io.leasehold.structures.internal.memory.WatchedMemory;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;

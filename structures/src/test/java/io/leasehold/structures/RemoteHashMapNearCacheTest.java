@@ -4,6 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasehold.lease.HeapKind;
+import io.leasehold.structures.internal.map.layout.MapRoot;
+import io.leasehold.structures.internal.memory.Schedule;
+import io.leasehold.structures.internal.memory.SimulatedMemory;
+import io.leasehold.structures.internal.memory.SimulatedNode;
+import io.leasehold.structures.internal.memory.WatchedMemory;
 import io.leasehold.testsupport.Tier;
 import java.time.Duration;
 import java.util.ArrayList;

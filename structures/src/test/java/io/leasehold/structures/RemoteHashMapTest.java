@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasehold.lease.CapacityException;
+import io.leasehold.structures.internal.map.layout.MapRoot;
+import io.leasehold.structures.internal.memory.SimulatedMemory;
+import io.leasehold.structures.internal.memory.WatchedMemory;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Iterator;

@@ -3,6 +3,12 @@ package io.leasehold.structures;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.leasehold.structures.internal.map.Janitor;
+import io.leasehold.structures.internal.map.layout.HeaderWord;
+import io.leasehold.structures.internal.map.resize.Resizer;
+import io.leasehold.structures.internal.map.state.MapContext;
+import io.leasehold.structures.internal.memory.Schedule;
+import io.leasehold.structures.internal.memory.SimulatedMemory;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,0 +1,2 @@
+/// The Flight Recorder events of maps and queues.
+package io.leasehold.structures.internal.events;

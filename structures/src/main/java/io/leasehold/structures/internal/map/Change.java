@@ -1,0 +1,201 @@
+package io.leasehold.structures.internal.map;
+
+import io.leasehold.structures.Codec;
+import io.leasehold.structures.internal.value.Stored;
+import java.lang.foreign.MemorySegment;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/// The operations whose outcome depends only on whether there is an entry and on its bytes. Can be used again for another one.
+///
+/// @param <V> the values
+public final class Change<V> implements Intent<V> {
+    /// What to do when the entry is present and when it is absent.
+    public enum Kind {
+        GET(Action.KEEP, Action.KEEP),
+        CONTAINS(Action.KEEP, Action.KEEP),
+        PUT(Action.WRITE, Action.WRITE),
+        SET(Action.WRITE, Action.WRITE),
+        PUT_IF_ABSENT(Action.KEEP, Action.WRITE),
+        REPLACE(Action.WRITE, Action.KEEP),
+        REPLACE_EQUAL(Action.WRITE, Action.KEEP),
+        REMOVE(Action.REMOVE, Action.KEEP),
+        DELETE(Action.REMOVE, Action.KEEP),
+        REMOVE_EQUAL(Action.REMOVE, Action.KEEP);
+
+        private final Action present;
+        private final Action absent;
+
+        Kind(Action present, Action absent) {
+            this.present = present;
+            this.absent = absent;
+        }
+    }
+
+    private final Codec<V> codec;
+    private Kind kind;
+    private @Nullable V value;
+    private final @Nullable Predicate<MemorySegment> expected;
+    private long lifeNanos;
+    private @Nullable MemorySegment storedKey;
+    private @Nullable V previous;
+    private boolean wasPresent;
+    private Action action = Action.KEEP;
+
+    private Change(Kind kind, Codec<V> codec, @Nullable V value, @Nullable Predicate<MemorySegment> expected, long lifeNanos) {
+        this.codec = codec;
+        this.kind = kind;
+        this.value = value;
+        this.expected = expected;
+        this.lifeNanos = lifeNanos;
+    }
+
+    public static <V> Change<V> get(Codec<V> codec) {
+        return new Change<>(Kind.GET, codec, null, null, 0);
+    }
+
+    public static <V> Change<V> contains(Codec<V> codec) {
+        return new Change<>(Kind.CONTAINS, codec, null, null, 0);
+    }
+
+    public static <V> Change<V> contains(Codec<V> codec, Predicate<MemorySegment> expected) {
+        return new Change<>(Kind.GET, codec, null, expected, 0);
+    }
+
+    public static <V> Change<V> put(Codec<V> codec, V value, long lifeNanos) {
+        return new Change<>(Kind.PUT, codec, value, null, lifeNanos);
+    }
+
+    public static <V> Change<V> set(Codec<V> codec, V value, long lifeNanos) {
+        return new Change<>(Kind.SET, codec, value, null, lifeNanos);
+    }
+
+    public static <V> Change<V> putIfAbsent(Codec<V> codec, V value, long lifeNanos) {
+        return new Change<>(Kind.PUT_IF_ABSENT, codec, value, null, lifeNanos);
+    }
+
+    public static <V> Change<V> replace(Codec<V> codec, V value, long lifeNanos) {
+        return new Change<>(Kind.REPLACE, codec, value, null, lifeNanos);
+    }
+
+    public static <V> Change<V> replace(Codec<V> codec, Predicate<MemorySegment> expected, V value, long lifeNanos) {
+        return new Change<>(Kind.REPLACE_EQUAL, codec, value, expected, lifeNanos);
+    }
+
+    public static <V> Change<V> remove(Codec<V> codec) {
+        return new Change<>(Kind.REMOVE, codec, null, null, 0);
+    }
+
+    public static <V> Change<V> delete(Codec<V> codec) {
+        return new Change<>(Kind.DELETE, codec, null, null, 0);
+    }
+
+    public static <V> Change<V> remove(Codec<V> codec, Predicate<MemorySegment> expected) {
+        return new Change<>(Kind.REMOVE_EQUAL, codec, null, expected, 0);
+    }
+
+    /// Becomes another operation.
+    ///
+    /// @param newValue the value to write, if `newKind` writes one
+    public void become(Kind newKind, @Nullable V newValue, long newLifeNanos) {
+        kind = newKind;
+        storedKey = null;
+        value = newValue;
+        lifeNanos = newLifeNanos;
+        previous = null;
+        wasPresent = false;
+        action = Action.KEEP;
+    }
+
+    /// The value before the operation; `null` if there was none, or if the operation does not read it.
+    public @Nullable V previous() {
+        return previous;
+    }
+
+    /// As [#previous()], once: from then on this can be used for another entry.
+    @Nullable V takePrevious() {
+        V taken = previous;
+        previous = null;
+        return taken;
+    }
+
+    /// Whether it only asks for the value.
+    boolean isGet() {
+        return kind == Kind.GET;
+    }
+
+    /// Whether there was an entry, with the expected value if the operation expects one.
+    public boolean wasPresent() {
+        return wasPresent;
+    }
+
+    /// Whether the operation, when it ended, had changed the entry.
+    public boolean hasChanged() {
+        return action != Action.KEEP;
+    }
+
+    /// Addresses the entry by the stored bytes of its key.
+    public Change<V> at(Stored<?> key) {
+        storedKey = key.bytes();
+        return this;
+    }
+
+    @Override
+    public @Nullable MemorySegment storedKey() {
+        return storedKey;
+    }
+
+    @Override
+    public boolean writes() {
+        return kind.present != Action.KEEP || kind.absent != Action.KEEP;
+    }
+
+    @Override
+    public boolean readsValue() {
+        return kind != Kind.CONTAINS && kind != Kind.SET && kind != Kind.DELETE;
+    }
+
+    @Override
+    public boolean isEager() {
+        return kind == Kind.PUT || kind == Kind.SET;
+    }
+
+    @Override
+    public boolean hasFixedValue() {
+        return true;
+    }
+
+    @Override
+    public long lifeNanos() {
+        return lifeNanos;
+    }
+
+    @Override
+    public Action present(MemorySegment bytes) {
+        wasPresent = true;
+        if (expected != null) {
+            wasPresent = expected.test(bytes);
+            action = wasPresent ? kind.present : Action.KEEP;
+        } else {
+            previous = readsValue() ? codec.decode(bytes) : null;
+            action = kind.present;
+        }
+        return action;
+    }
+
+    @Override
+    public Action absent() {
+        wasPresent = false;
+        previous = null;
+        action = kind.absent;
+        return action;
+    }
+
+    @Override
+    public V value() {
+        if (value == null) {
+            throw new IllegalStateException(kind + " writes no value");
+        }
+        return value;
+    }
+}

@@ -1,0 +1,25 @@
+package io.leasehold.structures.internal.map.state;
+
+import io.leasehold.structures.Codec;
+import io.leasehold.structures.internal.map.layout.KeyValueBlock;
+import java.lang.foreign.MemorySegment;
+
+/// The codecs of a map, with the ids that its blocks carry.
+///
+/// @param keys of the keys
+/// @param values of the values
+/// @param keyId of the codec of the keys
+/// @param valueId of the codec of the values
+public record MapCodecs<K, V>(Codec<K> keys, Codec<V> values, short keyId, short valueId) {
+    static <K, V> MapCodecs<K, V> of(Codec<K> keys, Codec<V> values) {
+        return new MapCodecs<>(keys, values, KeyValueBlock.codecId(keys.name()), KeyValueBlock.codecId(values.name()));
+    }
+
+    /// @throws IllegalStateException if `block` was written with other codecs
+    public void check(MemorySegment block) {
+        if (KeyValueBlock.keyCodec(block) != keyId || KeyValueBlock.valueCodec(block) != valueId) {
+            throw new IllegalStateException("an entry was written with other codecs than '" + keys.name() + "' and '"
+                    + values.name() + "', which the map has");
+        }
+    }
+}

@@ -1,0 +1,43 @@
+package io.leasehold.structures.internal.map.state;
+
+import com.dynatrace.hash4j.hashing.Hasher64;
+import com.dynatrace.hash4j.hashing.Hashing;
+import io.leasehold.structures.Codec;
+import io.leasehold.structures.MapOptions;
+import io.leasehold.structures.internal.map.layout.MapRoot;
+import io.leasehold.structures.internal.map.layout.SubtableShape;
+import io.leasehold.structures.internal.memory.Memory;
+import io.leasehold.structures.internal.memory.RetryBudget;
+
+/// What the operations of one handle on a map have in common.
+///
+/// @param name of the map, for messages
+/// @param memory where it is
+/// @param options as it was opened
+/// @param codecs of keys and values
+/// @param root of the map
+/// @param directory this client's copy
+/// @param counters of entries
+/// @param locations this client's cache
+/// @param hasher seeded for this map
+/// @param expiry when entries expire
+/// @param near entries that this client keeps
+public record MapContext<K, V>(String name, Memory memory, MapOptions options, MapCodecs<K, V> codecs, MapRoot root, Directory directory,
+        SizeCounters counters, LocationCache locations, Hasher64 hasher,
+        ExpiryClock expiry, NearEntries near) {
+    public static <K, V> MapContext<K, V> open(String name, Memory memory, MapOptions options, Codec<K> keys, Codec<V> values) {
+        MapRoot root = MapRoot.open(memory, options, keys.name(), values.name());
+        return new MapContext<>(name, memory, options, MapCodecs.of(keys, values), root, new Directory(root),
+                new SizeCounters(root, memory), new LocationCache(options.locationCacheEntries(), memory.random()),
+                Hashing.xxh3_64(root.seed()), new ExpiryClock(memory.nodeClock()), new NearEntries(options.nearCache(), memory.clock()));
+    }
+
+    public SubtableShape shape() {
+        return root.shape();
+    }
+
+    /// Starts the time of an operation.
+    public RetryBudget budget(String operation) {
+        return new RetryBudget(memory.clock(), operation + " of map '" + name + "'", options.timeout());
+    }
+}

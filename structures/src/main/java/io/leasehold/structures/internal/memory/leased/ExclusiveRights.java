@@ -1,0 +1,57 @@
+package io.leasehold.structures.internal.memory.leased;
+
+import com.google.common.collect.MapMaker;
+import com.google.common.util.concurrent.Uninterruptibles;
+import io.leasehold.lease.AccessRight;
+import io.leasehold.lease.LeaseConflictException;
+import io.leasehold.lease.LeaseMode;
+import io.leasehold.lease.LeaseRequest;
+import io.leasehold.lease.RemoteAddress;
+import io.leasehold.lease.RemoteHeap;
+import io.leasehold.lease.Session;
+import io.leasehold.structures.internal.memory.Exclusive;
+import io.leasehold.structures.internal.memory.RetryBudget;
+import java.time.Duration;
+import java.util.Set;
+import java.util.concurrent.ConcurrentMap;
+import java.util.concurrent.Semaphore;
+import java.util.function.LongSupplier;
+
+/// Acquires exclusive rights for the threads that share a handle of a structure. Thread-safe.
+///
+/// Of those that want the same range one asks the node, and the others wait here. The node grants a request that waits also when its
+/// client has stopped meanwhile, so other clients would sit out a term for each of them.
+final class ExclusiveRights {
+    private final Session session;
+    private final RemoteHeap heap;
+    private final LeaseTerms terms;
+    private final LongSupplier clock;
+    /// By where a range begins, for as long as a thread has or wants it.
+    private final ConcurrentMap<Long, Semaphore> turns = new MapMaker().weakValues().makeMap();
+
+    ExclusiveRights(Session session, RemoteHeap heap, LeaseTerms terms, LongSupplier clock) {
+        this.session = session;
+        this.heap = heap;
+        this.terms = terms;
+        this.clock = clock;
+    }
+
+    /// See `Memory.exclusive`.
+    Exclusive acquire(long address, long lengthBytes, Duration patience) {
+        RemoteAddress start = LeasedMemory.unpack(address);
+        RetryBudget budget = new RetryBudget(clock, "acquire", patience);
+        Semaphore turn = turns.computeIfAbsent(address, _ -> new Semaphore(1, true));
+        if (!Uninterruptibles.tryAcquireUninterruptibly(turn, patience)) {
+            throw LeaseConflictException.of("other threads of this client held the exclusive right to " + start
+                    + ", or waited for it, for all of " + patience.toMillis() + " ms: try again", null);
+        }
+        try {
+            LeaseRequest request = new LeaseRequest(start, lengthBytes, Set.of(AccessRight.READ, AccessRight.WRITE), LeaseMode.EXCLUSIVE,
+                    terms.exclusiveTerm(), terms.exclusiveLife(), budget.remaining(), true);
+            return new LeasedExclusive(heap.acquire(request), session.batch(), address, turn);
+        } catch (RuntimeException | Error e) {
+            turn.release();
+            throw e;
+        }
+    }
+}

@@ -1,0 +1,61 @@
+package io.leasehold.structures.internal.queue;
+
+import io.leasehold.structures.internal.value.Stored;
+import java.util.ArrayDeque;
+import java.util.Iterator;
+import java.util.NoSuchElementException;
+import org.jspecify.annotations.Nullable;
+
+/// Walks over the elements that wait, in order: weakly consistent. An element that waits from before the first step to after the
+/// last is returned once, one that comes or goes meanwhile at most once. Holds no lease between steps. Three round trips for
+/// every 64 elements. For one thread.
+public final class QueueIterator<E> implements Iterator<E> {
+    private final QueueScan<E> scan;
+    private final ArrayDeque<QueueScan.Waiting<E>> ahead = new ArrayDeque<>();
+    /// Where to look on; `null` at the end.
+    private Segments.@Nullable Place next = new Segments.Place(0, 0);
+    private QueueScan.@Nullable Waiting<E> last;
+
+    public QueueIterator(QueueScan<E> scan) {
+        this.scan = scan;
+    }
+
+    @Override
+    public boolean hasNext() {
+        while (ahead.isEmpty() && next != null) {
+            QueueScan.Found<E> found = scan.find(next);
+            ahead.addAll(found.elements());
+            next = found.next();
+        }
+        return !ahead.isEmpty();
+    }
+
+    @Override
+    public E next() {
+        return nextStored().value();
+    }
+
+    Stored<E> nextStored() {
+        if (!hasNext()) {
+            throw new NoSuchElementException();
+        }
+        last = ahead.remove();
+        return last.element();
+    }
+
+    /// Removes the element returned last, unless somebody else has taken it.
+    @Override
+    public void remove() {
+        removeLast();
+    }
+
+    /// As [#remove()], and says whether this call removed it.
+    boolean removeLast() {
+        QueueScan.Waiting<E> element = last;
+        if (element == null) {
+            throw new IllegalStateException("next() has not been called, or its element has been removed");
+        }
+        last = null;
+        return scan.remove(element.place());
+    }
+}
