@@ -17,7 +17,7 @@ public abstract sealed class LeaseException extends RuntimeException permits Acc
         UNKNOWN
     }
 
-    private final Effect effect;
+    private Effect effect;
     private final boolean retryable;
 
     LeaseException(Effect effect, boolean retryable, String message, @Nullable Throwable cause) {
@@ -29,6 +29,27 @@ public abstract sealed class LeaseException extends RuntimeException permits Acc
     /// Whether the operation may have taken effect.
     public final Effect effect() {
         return effect;
+    }
+
+    /// This failure of one step, as the failure of a bulk operation whose other steps may have changed memory: an exception of the same
+    /// class with the effect [Effect#UNKNOWN]. What the class says of an effect then holds for the failed step alone.
+    public final LeaseException afterPartialEffect() {
+        if (effect == Effect.UNKNOWN) {
+            return this;
+        }
+        String message = "a part of the bulk operation may have taken effect; then a step failed: " + getMessage();
+        LeaseException partial = switch (this) {
+            case AccessDeniedException _ -> new AccessDeniedException(message, this);
+            case CapacityException _ -> new CapacityException(message, this);
+            case LeaseConflictException _ -> new LeaseConflictException(message, this);
+            case LeaseExpiredException _ -> new LeaseExpiredException(message, this);
+            case NoSuchNameException _ -> new NoSuchNameException(message, this);
+            case NodeUnavailableException _ -> new NodeUnavailableException(message, this);
+            case OutOfBoundsException _ -> new OutOfBoundsException(message, this);
+            case OutcomeUnknownException _ -> this;
+        };
+        partial.effect = Effect.UNKNOWN;
+        return partial;
     }
 
     /// Whether the same call can succeed later with nothing else changed.

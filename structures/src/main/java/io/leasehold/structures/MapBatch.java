@@ -119,8 +119,12 @@ public final class MapBatch<K, V> {
             throw new IllegalStateException("the batch was executed already: clear it first");
         }
         wasExecuted = true;
-        for (int from = 0; from < keys.size(); from += MapDriver.BATCH_KEYS) {
-            driver.runBatch(name, keys, changes, from, Math.min(keys.size(), from + MapDriver.BATCH_KEYS));
+        try {
+            for (int from = 0; from < keys.size(); from += MapDriver.BATCH_KEYS) {
+                driver.runBatch(name, keys, changes, from, Math.min(keys.size(), from + MapDriver.BATCH_KEYS));
+            }
+        } catch (LeaseException e) {
+            throw changes.stream().anyMatch(Change::hasChanged) ? e.afterPartialEffect() : e;
         }
     }
 

@@ -10,6 +10,7 @@ import io.leasehold.structures.internal.map.Remapping;
 import io.leasehold.structures.internal.map.layout.MapRoot;
 import io.leasehold.structures.internal.map.resize.Resizer;
 import io.leasehold.structures.internal.map.state.MapContext;
+import io.leasehold.structures.internal.memory.BulkChange;
 import io.leasehold.structures.internal.memory.Memory;
 import java.time.Duration;
 import java.util.Collection;
@@ -316,9 +317,7 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, AutoClose
     ///
     /// @return how many there were
     public long removeAll(Collection<? extends K> keys) {
-        long[] removed = new long[1];
-        inBatches("removeAll", keys, MapBatch::delete, (batch, position) -> removed[0] += batch.hasChanged(position) ? 1 : 0);
-        return removed[0];
+        return BulkChange.run(bulk -> inBatches("removeAll", keys, MapBatch::delete, (batch, at) -> bulk.note(batch.hasChanged(at))));
     }
 
     private void inBatches(String name, Collection<? extends K> keys, BiConsumer<MapBatch<K, V>, K> operation,

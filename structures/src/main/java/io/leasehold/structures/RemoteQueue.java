@@ -6,6 +6,7 @@ import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.Session;
 import io.leasehold.structures.internal.async.AsyncWorkers;
 import io.leasehold.structures.internal.memory.Backoff;
+import io.leasehold.structures.internal.memory.BulkChange;
 import io.leasehold.structures.internal.memory.Durations;
 import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.memory.RetryBudget;
@@ -434,14 +435,17 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
     public void clear() {
         requireOpen();
         List<Taken<E>> taken = new ArrayList<>();
-        do {
-            returned.clear();
-            taken.clear();
-            head.take(QueueHead.TAKE_MAX, taken);
-            if (shape.isAcknowledged()) {
-                acknowledge(taken);
-            }
-        } while (!taken.isEmpty());
+        BulkChange.run(bulk -> {
+            do {
+                returned.clear();
+                taken.clear();
+                head.take(QueueHead.TAKE_MAX, taken);
+                bulk.note(!taken.isEmpty());
+                if (shape.isAcknowledged()) {
+                    acknowledge(taken);
+                }
+            } while (!taken.isEmpty());
+        });
     }
 
     /// Removes the first element that matches `element`, from wherever it is. Costs an iteration up to it and three round trips.

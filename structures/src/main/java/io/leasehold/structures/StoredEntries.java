@@ -5,6 +5,7 @@ import io.leasehold.structures.internal.map.MapDriver;
 import io.leasehold.structures.internal.map.MapScan;
 import io.leasehold.structures.internal.map.Remapping;
 import io.leasehold.structures.internal.map.state.MapContext;
+import io.leasehold.structures.internal.memory.BulkChange;
 import io.leasehold.structures.internal.value.Equality;
 import io.leasehold.structures.internal.value.Stored;
 import java.lang.foreign.MemorySegment;
@@ -139,15 +140,11 @@ final class StoredEntries<K, V> implements Iterable<MapEntry<K, V>> {
 
     /// Applies `removal` to every candidate, and returns whether it succeeded for any.
     static <T> boolean removeEach(Iterable<T> candidates, Predicate<? super T> removal) {
-        boolean removed = false;
-        for (T candidate : candidates) {
-            removed |= removal.test(candidate);
-        }
-        return removed;
+        return BulkChange.run(bulk -> candidates.forEach(candidate -> bulk.note(removal.test(candidate)))) > 0;
     }
 
     void replaceAll(BiFunction<? super K, ? super V, ? extends V> function) {
-        for (MapEntry<K, V> entry : this) {
+        BulkChange.run(bulk -> forEach(entry -> {
             Stored<K> key = entry.storedKey();
             Function<V, V> replacement = value -> Objects.requireNonNull(function.apply(key.value(), value), "value");
             Change<V> change = Change.replace(codec, entry.storedValue()::hasBytes, replacement.apply(entry.getValue()), lifeNanos);
@@ -155,16 +152,20 @@ final class StoredEntries<K, V> implements Iterable<MapEntry<K, V>> {
                 // Another writer came first. The driver retries from the current value until the timeout.
                 driver.run("replaceAll", key.value(), new Remapping<V>(codec, value -> replacement.apply(value), null, lifeNanos).at(key));
             }
-        }
+            bulk.note(true);
+        }));
     }
 
     void clear() {
         MapScan<K, V> scan = new MapScan<>(context);
         MapBatch<K, V> batch = new MapBatch<>(driver, codec, lifeNanos);
-        for (List<MapScan.Found<K, V>> group = scan.next(); !group.isEmpty(); group = scan.next()) {
-            group.forEach(found -> batch.deleteStored(found.key()));
-            batch.execute("clear");
-            batch.clear();
-        }
+        BulkChange.run(bulk -> {
+            for (List<MapScan.Found<K, V>> group = scan.next(); !group.isEmpty(); group = scan.next()) {
+                group.forEach(found -> batch.deleteStored(found.key()));
+                batch.execute("clear");
+                bulk.note(true);
+                batch.clear();
+            }
+        });
     }
 }

@@ -1,6 +1,7 @@
 package io.leasehold.structures.internal.queue;
 
 import io.leasehold.structures.Codec;
+import io.leasehold.structures.internal.memory.BulkChange;
 import io.leasehold.structures.internal.value.Equality;
 import io.leasehold.structures.internal.value.Stored;
 import java.util.Collection;
@@ -48,19 +49,15 @@ public final class QueueSearch<E> {
 
     /// Returns whether this call removed any element; one that a consumer took first does not count.
     private boolean remove(Predicate<Stored<E>> filter, long limit) {
-        long removed = 0;
-        for (E element : List.copyOf(undelivered)) {
-            if (removed < limit && filter.test(stored(element)) && undelivered.remove(element)) {
-                removed++;
+        return BulkChange.run(bulk -> {
+            for (E element : List.copyOf(undelivered)) {
+                bulk.note(bulk.count() < limit && filter.test(stored(element)) && undelivered.remove(element));
             }
-        }
-        QueueIterator<E> waiting = new QueueIterator<>(scan);
-        while (removed < limit && waiting.hasNext()) {
-            if (filter.test(waiting.nextStored()) && waiting.removeLast()) {
-                removed++;
+            QueueIterator<E> waiting = new QueueIterator<>(scan);
+            while (bulk.count() < limit && waiting.hasNext()) {
+                bulk.note(filter.test(waiting.nextStored()) && waiting.removeLast());
             }
-        }
-        return removed > 0;
+        }) > 0;
     }
 
     private Stored<E> stored(E element) {
