@@ -46,8 +46,7 @@ final class IdentityTest {
     void p13_fails_whenTheNodeSkipsTheCheck() {
         PlantedFault fault = PlantedFault.in(MemoryDesk.class.getName() + ".wanted", "checkIdentity", Change.SKIPPED);
 
-        assertThat(new FaultyPackage(IdentityTest.class, List.of(fault)).failures(IdentityTest.class, "p13_holds")).singleElement()
-                .satisfies(failure -> assertThat(failure).hasMessageContaining("leased another allocation"));
+        FaultyPackage.assertDetects(IdentityTest.class, List.of(fault), IdentityTest.class, "p13_holds", "leased another allocation");
     }
 
     /// The holder of a lease on freed memory does not know that the lease has ended, and an rkey has only 256 variants.

@@ -2,7 +2,6 @@ package io.leasehold.lease;
 
 import static io.leasehold.testkit.simulation.PlantedFault.Change.SKIPPED;
 import static io.leasehold.testkit.simulation.PlantedFault.Change.SKIPPED_AS_TRUE;
-import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.lease.TimingWheel.Timer;
 import io.leasehold.rdma.AccessFlag;
@@ -14,7 +13,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -23,6 +21,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 /// has the defect.
 @Timeout(120)
 final class PublishedFaultsTest {
+    private static final String WRONGLY_REFUSED = "expected: SUCCESS.*but was: REM_ACCESS_ERR";
+    private static final String WRONGLY_ALLOWED = "expected: REM_ACCESS_ERR.*but was: SUCCESS";
     /// The leases of all sessions.
     private static final Map<Object, Object> ALL = new ConcurrentHashMap<>();
     private static final AtomicReference<Timer<Runnable>> LAST = new AtomicReference<>();
@@ -31,38 +31,45 @@ final class PublishedFaultsTest {
     enum Published {
         /// Whoever extends a lease does not look whether it was still there.
         A_DEAD_LEASE_IS_EXTENDED(ClientTest.class, "extensionOfAnEndedLeaseFailsAndTellsTheHolder",
+                "Expecting code to raise a throwable",
                 in("LeaseWord.extend", "atomic", by("swapWithoutLooking"))),
         /// A deadline outlives its lease, and ends the one that has its place now.
-        A_STALE_DEADLINE_ENDS_A_LATER_LEASE(MemoryNodeTest.class, "theDeadlineOfALeaseEndsNoLaterOne",
+        A_STALE_DEADLINE_ENDS_A_LATER_LEASE(MemoryNodeTest.class, "theDeadlineOfALeaseEndsNoLaterOne", WRONGLY_REFUSED,
                 in("LeaseRegister.watchDeadline", "set", by("setForWhoeverIsThere"))),
         /// A deadline that has moved ends the lease all the same.
-        AN_EXTENSION_IS_OVERLOOKED(MemoryNodeTest.class, "anExtensionBeforeTheDeadlineWins",
+        AN_EXTENSION_IS_OVERLOOKED(MemoryNodeTest.class, "anExtensionBeforeTheDeadlineWins", WRONGLY_REFUSED,
                 in("LeaseCommit.isSettled", "isDone", SKIPPED_AS_TRUE)),
         /// A range is free while the window on it is bound.
-        MEMORY_IS_RELEASED_BEFORE_ITS_WINDOW(MemoryNodeTest.class, "relinquishingKillsTheKeyBeforeTheAnswer",
-                in("LeaseCommit.changeKeys", "close", SKIPPED), in("WindowBacking$Binding.release", "discard", SKIPPED_AS_TRUE)),
+        MEMORY_IS_RELEASED_BEFORE_ITS_WINDOW(MemoryNodeTest.class, "relinquishingKillsTheKeyBeforeTheAnswer", WRONGLY_ALLOWED,
+                in("LeaseCommit.changeKeys", "close", SKIPPED),
+                in("WindowBacking$Binding.release", "discard", SKIPPED_AS_TRUE)),
         /// Only ranges that begin at the same byte exclude each other.
-        RANGES_OVERLAP(MemoryNodeTest.class, "conflictingLeasesWaitInTurn", in("RangeLocks.claim", "forEachConflicting", SKIPPED)),
+        RANGES_OVERLAP(MemoryNodeTest.class, "conflictingLeasesWaitInTurn", "Granted.*to be an instance of.*Failed",
+                in("RangeLocks.claim", "forEachConflicting", SKIPPED)),
         /// A window for reading allows atomics.
-        READ_LEASES_ALLOW_ATOMICS(MemoryNodeTest.class, "aReadLeaseAllowsNoAtomics",
+        READ_LEASES_ALLOW_ATOMICS(MemoryNodeTest.class, "aReadLeaseAllowsNoAtomics", WRONGLY_ALLOWED,
                 in("WindowBacking.take", "access", by("accessWithAtomics"))),
         /// A lease is granted whether its range was opened or not.
         A_BIND_IS_NOT_CONFIRMED(NodeFaultsTest.class, "aLeaseIsGrantedWhenItsWindowIsBoundAndNotBefore",
+                "the bind has failed.*but was: Granted",
                 in("WindowBacking$Binding.isOpen", "hasSucceeded", SKIPPED_AS_TRUE)),
         /// What a lease was granted on is not freed with it.
-        MEMORY_LEAKS_ON_EXPIRY(NodeRecoveryTest.class, "aSilentSessionEndsWithAllThatItHolds",
+        MEMORY_LEAKS_ON_EXPIRY(NodeRecoveryTest.class, "aSilentSessionEndsWithAllThatItHolds", "expected: 0L.*but was: 1048576L",
                 in("SessionTable.end", "freeAll", SKIPPED)),
         /// Anybody may end a lease.
-        OTHERS_END_A_LEASE(MemoryNodeTest.class, "aLeaseIsNotRelinquishedByAnotherSession",
-                in("LeaseRegister.begin", "put", by("putForAll")), in("RequestDesk.relinquish", "get", by("getOfAll")));
+        OTHERS_END_A_LEASE(MemoryNodeTest.class, "aLeaseIsNotRelinquishedByAnotherSession", WRONGLY_REFUSED,
+                in("LeaseRegister.begin", "put", by("putForAll")),
+                in("RequestDesk.relinquish", "get", by("getOfAll")));
 
         private final Class<?> test;
         private final String method;
+        private final String expected;
         private final List<PlantedFault> faults;
 
-        Published(Class<?> test, String method, PlantedFault... faults) {
+        Published(Class<?> test, String method, String expected, PlantedFault... faults) {
             this.test = test;
             this.method = method;
+            this.expected = expected;
             this.faults = List.of(faults);
         }
 
@@ -75,20 +82,10 @@ final class PublishedFaultsTest {
         }
     }
 
-    private static List<Throwable> failures(Published published, List<PlantedFault> faults) {
-        return new FaultyPackage(PublishedFaultsTest.class, faults).failures(published.test, published.method);
-    }
-
     @ParameterizedTest
     @EnumSource
     void isNoticed(Published published) {
-        assertThat(failures(published, published.faults)).isNotEmpty();
-    }
-
-    /// It is the faults that are noticed, and not that classes are loaded anew.
-    @Test
-    void nothingIsNoticedWithoutFaults() {
-        assertThat(failures(Published.RANGES_OVERLAP, List.of())).isEmpty();
+        FaultyPackage.assertDetects(PublishedFaultsTest.class, published.faults, published.test, published.method, published.expected);
     }
 
     // ---- what is called in place of what is here
