@@ -13,4 +13,9 @@ public final class AccessDeniedException extends LeaseException {
     AccessDeniedException(String message) {
         this(message, null);
     }
+
+    /// Reports an access that is not allowed: nothing was read or changed.
+    public static AccessDeniedException of(String message, @Nullable Throwable cause) {
+        return new AccessDeniedException(message, cause);
+    }
 }

@@ -125,7 +125,7 @@ final class Acquisition {
         // The node grants no more than its longest term, so a longer wish does not make the unit coarser.
         long counted = Math.max(term, Math.min(life, core.maxTermNanos()));
         long unit = Math.max(UNIT_NANOS, (counted + UNITS_MAX - 1) / UNITS_MAX);
-        Acquire acquire = new Acquire(first.address().offset(), first.lengthBytes(), AccessRight.mask(first.rights()), first.mode(), unit,
+        Acquire acquire = new Acquire(first.address().offset(), first.lengthBytes(), AccessBits.mask(first.rights()), first.mode(), unit,
                 (int) ((term + unit - 1) / unit), life, SystemClock.nanosOf(first.patience()), wholeChunk);
         if (requests.size() == 1 && allocation.isEmpty()) {
             return acquire;

@@ -13,25 +13,25 @@ sealed interface Backing extends AutoCloseable permits WindowBacking, RegionBack
     /// A session begins.
     ///
     /// @throws RdmaException if the device has no room for it
-    void enter(NodeSession session);
+    void enter(Grantee session);
 
     /// A session has ended, and all its openings are released.
     ///
     /// @return whether nothing is left of it; if not, this must be called again
-    boolean leave(NodeSession session);
+    boolean leave(Grantee session);
 
     /// Where the data queue pairs of a session are to be made.
-    DataDomain domain(NodeSession session);
+    DataDomain domain(Grantee session);
 
     /// An opening of a lease's range.
     ///
     /// @throws RefusedException if there is no room for it
-    Opening take(NodeSession session, LeaseTerms terms) throws RefusedException;
+    Opening take(Grantee session, LeaseTerms terms) throws RefusedException;
 
     /// An opening of the session's row of lease words, for atomics only.
     ///
     /// @throws RefusedException if there is no room for it
-    Opening takeRow(NodeSession session) throws RefusedException;
+    Opening takeRow(Grantee session) throws RefusedException;
 
     /// Carries out what openings were told.
     void run();
@@ -42,7 +42,7 @@ sealed interface Backing extends AutoCloseable permits WindowBacking, RegionBack
     /// A key that opens all memory to a session, with all rights, until the session ends.
     ///
     /// @throws RefusedException if there is no room for it
-    int unprotectedKey(NodeSession session) throws RefusedException;
+    int unprotectedKey(Grantee session) throws RefusedException;
 
     /// Gives back what is left.
     ///

@@ -111,7 +111,7 @@ public final class Batch implements AutoCloseable {
     }
 
     private int add(Kind kind, Lease lease, long remote, int lengthBytes, long local, long operand, long desired) {
-        chain.add(kind, lease, remote, lengthBytes, local, operand, desired);
+        chain.add(kind, lease.inChain(), remote, lengthBytes, local, operand, desired);
         return chain.size() - 1;
     }
 
@@ -122,7 +122,7 @@ public final class Batch implements AutoCloseable {
     public void relyOn(Lease[] leases, int count) {
         requireUsable();
         Objects.checkFromToIndex(0, count, leases.length);
-        chain.relyOn(leases, count);
+        chain.relyOn(leases, count, Lease::inChain);
     }
 
     /// The number of operations added.
@@ -233,7 +233,13 @@ public final class Batch implements AutoCloseable {
             return Outcome.NOT_EXECUTED;
         }
         requireExecuted(position);
-        return chain.outcome(position);
+        if (chain.wasDone(position)) {
+            return Outcome.DONE;
+        }
+        if (chain.staysInDoubt(position)) {
+            return Outcome.UNKNOWN;
+        }
+        return chain.wasRefused(position) ? Outcome.REFUSED : Outcome.NOT_EXECUTED;
     }
 
     /// The bytes that the read at `position` brought; a view that is 8-byte aligned.

@@ -7,11 +7,9 @@ import io.leasehold.rdma.WorkCompletionStatus;
 /// Says what went wrong with a chain: the node, the operation and its range, the cause and the remedy.
 final class ChainFailure {
     private final SessionState state;
-    private final ClusterClock clock;
 
-    ChainFailure(SessionState state, ClusterClock clock) {
+    ChainFailure(SessionState state) {
         this.state = state;
-        this.clock = clock;
     }
 
     /// The exception for a chain that has ended with a fault.
@@ -25,23 +23,23 @@ final class ChainFailure {
                 : ": the connection broke before the answer came; it";
         String what = describe(chain, doubtful) + why + " may have been carried out: read before trying again";
         if (chain.fault == Fault.IN_DOUBT) {
-            return new OutcomeUnknownException(what + " (" + chain.status + ")");
+            return OutcomeUnknownException.of(what + " (" + chain.status + ")", null);
         }
         RuntimeException end = certain(chain, "another try at the " + describe(chain, chain.from));
-        return new OutcomeUnknownException(what + " (" + end.getMessage() + ")", end);
+        return OutcomeUnknownException.of(what + " (" + end.getMessage() + ")", end);
     }
 
     /// The exception for what ended the chain, if nothing of it is in doubt.
     private RuntimeException certain(WorkChain chain, String what) {
-        Lease lease = chain.lease(chain.from);
+        ChainLease lease = chain.lease(chain.from);
         return switch (chain.fault) {
             case NONE, IN_DOUBT -> new IllegalStateException(what + " did not fail");
             case EXPIRED -> chain.expired().endedException(what);
-            case REFUSED -> lease.hasEnded(clock) ? lease.endedException(what)
-                    : new AccessDeniedException(what + " was refused by the node's device (" + chain.status
-                            + "): no live lease allows it; the lease may have been ended by the node, acquire a new one");
+            case REFUSED -> !lease.isLive() ? lease.endedException(what)
+                    : AccessDeniedException.of(what + " was refused by the node's device (" + chain.status
+                            + "): no live lease allows it; the lease may have been ended by the node, acquire a new one", null);
             case UNREACHABLE, CLOSED -> state.isOpen()
-                    ? new NodeUnavailableException(what + " was not carried out in time; the node is busy or gone: try again")
+                    ? NodeUnavailableException.of(what + " was not carried out in time; the node is busy or gone: try again", null)
                     : state.exception(what);
         };
     }
@@ -54,14 +52,14 @@ final class ChainFailure {
         // From the first on: nobody can ask any more what became of those that were carried out.
         for (int i = 0; i < chain.size(); i++) {
             if (chain.kind(i) != Kind.READ) {
-                return new OutcomeUnknownException(message + "; it may have been carried out: read before trying again");
+                return OutcomeUnknownException.of(message + "; it may have been carried out: read before trying again", null);
             }
         }
-        return new NodeUnavailableException(message + "; the node is busy or gone: try again");
+        return NodeUnavailableException.of(message + "; the node is busy or gone: try again", null);
     }
 
     private String describe(WorkChain chain, int position) {
-        Lease lease = chain.lease(position);
+        ChainLease lease = chain.lease(position);
         String verb = switch (chain.kind(position)) {
             case READ -> "read of ";
             case WRITE -> "write of ";

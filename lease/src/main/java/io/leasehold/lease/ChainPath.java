@@ -83,14 +83,14 @@ final class ChainPath {
 
     private void postLater(WorkChain chain) {
         if (!backlog.add(chain, state)) {
-            end(chain, state.faultOfRest());
+            end(chain, faultOfRest());
         }
     }
 
     /// Has `replays`, which the broken pair flushed, wait in their order before everything else.
     void replay(List<WorkChain> replays) {
         if (!backlog.addAllFirst(replays, state)) {
-            replays.forEach(chain -> end(chain, state.faultOfRest()));
+            replays.forEach(chain -> end(chain, faultOfRest()));
         }
         callbacks.run();
     }
@@ -144,7 +144,7 @@ final class ChainPath {
     private void endBacklog() {
         for (WorkChain chain = backlog.poll(); chain != null; chain = backlog.poll()) {
             backlog.settled();
-            end(chain, state.faultOfRest());
+            end(chain, faultOfRest());
         }
     }
 
@@ -428,5 +428,10 @@ final class ChainPath {
                 reclaim.run();
             }
         }
+    }
+
+    /// How operations end that were not carried out when the session ended.
+    private Fault faultOfRest() {
+        return state.isUnreachable() ? Fault.UNREACHABLE : Fault.CLOSED;
     }
 }

@@ -84,7 +84,8 @@ final class ConnectionDesk {
     }
 
     private void connectControl(ConnectionRequest request, ConnectionHello hello) {
-        ControlConnection connection = fabric.newControlConnection(serials.incrementAndGet(), hello.session(), touched::add);
+        ControlConnection connection = new ControlConnection(serials.incrementAndGet(), hello.session(), touched::add,
+                fabric.controlDomain(), fabric.controlCompletions());
         String refusal = decide(() -> add(connection));
         if (refusal != null) {
             connection.close();

@@ -55,7 +55,7 @@ final class Connector implements ControlLine.Source, AutoCloseable {
     /// Takes all that a session needs for its life.
     ///
     /// @throws RdmaException if the device has not enough left; then nothing is taken
-    Connector(RdmaDevice device, boolean ownsDevice, EndpointAddress node, UUID session, SessionOptions options) {
+    Connector(RdmaDevice device, boolean ownsDevice, EndpointAddress node, UUID session, SessionOptions options, long scratchBytes) {
         this.device = device;
         this.ownsDevice = ownsDevice;
         this.node = node;
@@ -70,7 +70,6 @@ final class Connector implements ControlLine.Source, AutoCloseable {
             controlCompletions = taken(device.createCompletionQueue(2 * (ControlLine.SENDS + ControlCodec.RECEIVES)));
             dataCompletions = taken(device.createCompletionQueue(2 * sendDepth));
             controlBuffers = taken(register(arena.allocate(ControlLine.BUFFER_BYTES, ALIGNMENT)));
-            long scratchBytes = SingleOperations.scratchBytes(options.depth(), options.scratchBytes());
             scratch = taken(register(arena.allocate(scratchBytes, ALIGNMENT)));
         } catch (RuntimeException e) {
             giveBack();

@@ -205,7 +205,7 @@ final class ControlChannel {
     RuntimeException unexpected(ControlCall call, Reply reply) {
         String message = state.node() + ": answered " + call.operation() + " with " + reply.getClass().getSimpleName()
                 + "; is it a node of another version?";
-        return call.isInDoubt() ? new OutcomeUnknownException(message) : new NodeUnavailableException(message);
+        return call.isInDoubt() ? OutcomeUnknownException.of(message, null) : NodeUnavailableException.of(message, null);
     }
 
     private void giveUp(ControlCall call) {
@@ -242,17 +242,17 @@ final class ControlChannel {
         call.abandoned = !waited;
         String message = state.node() + ": " + call.operation() + ": no answer after " + call.elapsedNanos() / 1_000_000 + " ms";
         call.end(call.isInDoubt()
-                ? new OutcomeUnknownException(message + "; it was sent, and the node may have done it or do it yet: look before"
-                        + " trying again, or raise requestTimeout")
-                : new NodeUnavailableException(message + (waited ? ", it waited to be sent" : "")
-                        + "; the node is busy or gone: try again, or raise requestTimeout"),
+                ? OutcomeUnknownException.of(message + "; it was sent, and the node may have done it or do it yet: look before"
+                        + " trying again, or raise requestTimeout", null)
+                : NodeUnavailableException.of(message + (waited ? ", it waited to be sent" : "")
+                        + "; the node is busy or gone: try again, or raise requestTimeout", null),
                 callbacks);
     }
 
     /// How a call ends that the session's end leaves without an answer.
     private RuntimeException ended(ControlCall call) {
         RuntimeException end = state.exception(call.operation());
-        return call.isInDoubt() ? new OutcomeUnknownException(state.node() + ": " + call.operation() + ": it was sent, and the node may"
+        return call.isInDoubt() ? OutcomeUnknownException.of(state.node() + ": " + call.operation() + ": it was sent, and the node may"
                 + " have done it, but the session ended before the answer came: " + end.getMessage(), end) : end;
     }
 
@@ -401,8 +401,8 @@ final class ControlChannel {
         retired = which;
         ControlCall hello = places.free(ControlPlaces.HELLO);
         if (hello != null) {
-            hello.end(new NodeUnavailableException(
-                    state.node() + ": the connection broke while the session was introduced: " + cause), callbacks);
+            hello.end(NodeUnavailableException.of(
+                    state.node() + ": the connection broke while the session was introduced: " + cause, null), callbacks);
         }
         if (ready) {
             ready = false;

@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
 /// breaks. A refused write of more than one packet may be partly done, and throws [OutcomeUnknownException] too.
 /// A transfer longer than 64 MiB is made in parts. Thread-safe.
 public final class Lease implements AutoCloseable {
+    private final InChain inChain = new InChain();
     private final SessionCore session;
     private final long id;
     private final RemoteAddress address;
@@ -47,7 +48,7 @@ public final class Lease implements AutoCloseable {
         lengthBytes = granted.lengthBytes();
         remote = session.remote(granted.offset());
         this.rights = rights;
-        access = AccessRight.mask(rights);
+        access = AccessBits.mask(rights);
         this.mode = mode;
         this.renewalNanos = renewalNanos;
         word = new LeaseWord(session, granted);
@@ -62,7 +63,7 @@ public final class Lease implements AutoCloseable {
         this.lengthBytes = lengthBytes;
         this.remote = remote;
         this.rights = rights;
-        access = AccessRight.mask(rights);
+        access = AccessBits.mask(rights);
         mode = LeaseMode.UNCHECKED;
         renewalNanos = 0;
         word = null;
@@ -135,7 +136,7 @@ public final class Lease implements AutoCloseable {
             return;
         }
         if (length <= operations.transferMax()) {
-            operations.read(this, at, into);
+            operations.read(inChain, at, into);
         } else {
             LargeTransfer.read(session, this, offset, into);
         }
@@ -150,7 +151,7 @@ public final class Lease implements AutoCloseable {
             return;
         }
         if (length <= operations.transferMax()) {
-            operations.write(this, at, from);
+            operations.write(inChain, at, from);
         } else {
             LargeTransfer.write(session, this, offset, from);
         }
@@ -161,7 +162,7 @@ public final class Lease implements AutoCloseable {
         if (from.length == 0 || from.length > session.operations().transferMax()) {
             write(offset, MemorySegment.ofArray(from));
         } else {
-            session.operations().write(this, check(AccessRight.WRITE, offset, from.length), from);
+            session.operations().write(inChain, check(AccessRight.WRITE, offset, from.length), from);
         }
     }
 
@@ -170,7 +171,7 @@ public final class Lease implements AutoCloseable {
     /// @return the word before: the swap was made iff it equals `expected`
     public long compareAndSwap(long offset, long expected, long desired) {
         long at = checkWord(offset);
-        return session.operations().atomic(Kind.COMPARE_AND_SWAP, this, at, expected, desired);
+        return session.operations().atomic(Kind.COMPARE_AND_SWAP, inChain, at, expected, desired);
     }
 
     /// Adds `addend` to the aligned word at `offset`.
@@ -178,7 +179,7 @@ public final class Lease implements AutoCloseable {
     /// @return the word before
     public long fetchAndAdd(long offset, long addend) {
         long at = checkWord(offset);
-        return session.operations().atomic(Kind.FETCH_AND_ADD, this, at, addend, 0);
+        return session.operations().atomic(Kind.FETCH_AND_ADD, inChain, at, addend, 0);
     }
 
     /// Moves the deadline `time` further, by one CAS on the lease word, without the node's CPU.
@@ -331,6 +332,10 @@ public final class Lease implements AutoCloseable {
         return id;
     }
 
+    ChainLease inChain() {
+        return inChain;
+    }
+
     SessionCore session() {
         return session;
     }
@@ -346,24 +351,6 @@ public final class Lease implements AutoCloseable {
 
     boolean isBehind(int generation) {
         return word != null && (int) (binding >>> Integer.SIZE) < generation;
-    }
-
-    boolean isAheadOf(int generation) {
-        return word != null && !ending.hasEnded() && (int) (binding >>> Integer.SIZE) > generation;
-    }
-
-    /// Whether an operation may be posted through the queue pair of activation `generation`, by the holder's clock.
-    ///
-    /// @param latestNodeNanos [#latestNodeNanos()] of a lease of the session, now
-    boolean isUsableOn(int generation, long latestNodeNanos) {
-        LeaseWord own = word;
-        return own == null ? !ending.hasEnded()
-                : (int) (binding >>> Integer.SIZE) == generation && own.isUsable(latestNodeNanos);
-    }
-
-    /// Whether it ends by itself.
-    boolean hasDeadline() {
-        return word != null;
     }
 
     /// The latest that the node's clock can be now.
@@ -382,11 +369,6 @@ public final class Lease implements AutoCloseable {
         return own == null ? ending.hasEnded() : !own.isUsable(latestNodeNanos);
     }
 
-    /// Where in the range `remoteAddress` is.
-    long offsetOf(long remoteAddress) {
-        return remoteAddress - remote;
-    }
-
     /// Checks the right and the range of an operation.
     ///
     /// @return its remote address
@@ -398,7 +380,7 @@ public final class Lease implements AutoCloseable {
         if (offset < 0 || length > lengthBytes || offset > lengthBytes - length) {
             throw new OutOfBoundsException(right + " of " + length + " bytes at offset " + offset + " leaves " + this);
         }
-        if (!right.in(access)) {
+        if (!AccessBits.allows(access, right)) {
             throw new AccessDeniedException(
                     right + " is not among the rights " + rights + " of " + this + "; acquire it with that right");
         }
@@ -422,5 +404,60 @@ public final class Lease implements AutoCloseable {
     public String toString() {
         String range = " on [" + address.offset() + ", " + (address.offset() + lengthBytes) + ") of node " + address.node();
         return word == null ? "unlimited access" + range : mode + " lease " + id + range;
+    }
+
+    /// A class of its own, because the methods of the interface would otherwise be public methods of [Lease].
+    private final class InChain implements ChainLease {
+        @Override
+        public int key() {
+            return Lease.this.key();
+        }
+
+        @Override
+        public boolean hasDeadline() {
+            return word != null;
+        }
+
+        @Override
+        public long latestNodeNanos() {
+            return Lease.this.latestNodeNanos();
+        }
+
+        @Override
+        public boolean isUsableOn(int generation, long latestNodeNanos) {
+            LeaseWord own = word;
+            return own == null ? !ending.hasEnded()
+                    : (int) (binding >>> Integer.SIZE) == generation && own.isUsable(latestNodeNanos);
+        }
+
+        @Override
+        public boolean isAheadOf(int generation) {
+            return word != null && !ending.hasEnded() && (int) (binding >>> Integer.SIZE) > generation;
+        }
+
+        @Override
+        public boolean hasEnded(long latestNodeNanos) {
+            return Lease.this.hasEnded(latestNodeNanos);
+        }
+
+        @Override
+        public boolean isLive() {
+            return Lease.this.isLive();
+        }
+
+        @Override
+        public long offsetOf(long remoteAddress) {
+            return remoteAddress - remote;
+        }
+
+        @Override
+        public RuntimeException endedException(String what) {
+            return Lease.this.endedException(what);
+        }
+
+        @Override
+        public String toString() {
+            return Lease.this.toString();
+        }
     }
 }

@@ -134,12 +134,12 @@ final class LeaseCommit {
         for (Move move : ends) {
             // The words of a session that has ended are given up with it, and are closed to it first.
             if (!move.lease.session.ended && !move.lease.isFinal) {
-                move.lease.swap.aim(LeaseWord.word(move.lease.era, move.lease.units), LeaseWord.word(move.lease.era + 1, 0));
+                move.lease.swap.aim(WordBits.word(move.lease.era, move.lease.units), WordBits.word(move.lease.era + 1, 0));
                 open.add(move);
             }
         }
         for (Move move : begins) {
-            move.lease.swap.aim(LeaseWord.word(move.lease.era, 0), LeaseWord.word(move.lease.era, move.lease.units));
+            move.lease.swap.aim(WordBits.word(move.lease.era, 0), WordBits.word(move.lease.era, move.lease.units));
             open.add(move);
         }
         for (int tries = 1; tries <= SWAP_TRIES_MAX && !open.isEmpty(); tries++) {
@@ -158,8 +158,8 @@ final class LeaseCommit {
             return true;
         }
         long observed = lease.swap.observed();
-        int units = LeaseWord.unitsOf(observed);
-        boolean extended = move.grant == null && LeaseWord.eraOf(observed) == lease.era
+        int units = WordBits.unitsOf(observed);
+        boolean extended = move.grant == null && WordBits.eraOf(observed) == lease.era
                 && Integer.compareUnsigned(units, lease.units) > 0;
         if (extended) {
             lease.units = units;

@@ -13,4 +13,9 @@ public final class LeaseExpiredException extends LeaseException {
     LeaseExpiredException(String message) {
         this(message, null);
     }
+
+    /// Reports a lease or session that has ended: nothing was read or changed.
+    public static LeaseExpiredException of(String message, @Nullable Throwable cause) {
+        return new LeaseExpiredException(message, cause);
+    }
 }

@@ -7,10 +7,5 @@ public enum LeaseMode {
     /// No shared and no exclusive lease may.
     EXCLUSIVE,
     /// No conflict is detected: any lease may overlap it, and it may overlap any.
-    UNCHECKED;
-
-    /// Whether two overlapping leases with these modes may not live at the same time.
-    boolean conflictsWith(LeaseMode other) {
-        return this != UNCHECKED && other != UNCHECKED && (this == EXCLUSIVE || other == EXCLUSIVE);
-    }
+    UNCHECKED
 }

@@ -1,5 +1,9 @@
 package io.leasehold.lease;
 
+import static io.leasehold.lease.WordBits.eraOf;
+import static io.leasehold.lease.WordBits.unitsOf;
+import static io.leasehold.lease.WordBits.word;
+
 import io.leasehold.lease.ControlMessage.Granted;
 import io.leasehold.lease.WorkChain.Kind;
 import java.util.function.BooleanSupplier;
@@ -37,18 +41,6 @@ final class LeaseWord {
         endNanos = granted.endNanos();
         units = granted.units();
         usableUntilNanos = deadlineNanos(units);
-    }
-
-    static long word(int era, int units) {
-        return (long) era << Integer.SIZE | units & 0xffff_ffffL;
-    }
-
-    static int eraOf(long word) {
-        return (int) (word >>> Integer.SIZE);
-    }
-
-    static int unitsOf(long word) {
-        return (int) word;
     }
 
     /// The deadline, in node time.
@@ -155,7 +147,7 @@ final class LeaseWord {
             long expected = word(era, count);
             long desired = word(era, target);
             try {
-                long previous = session.operations().atomic(Kind.COMPARE_AND_SWAP, session.wordRow(), remote, expected, desired);
+                long previous = session.operations().atomic(Kind.COMPARE_AND_SWAP, session.wordRow().inChain(), remote, expected, desired);
                 if (!learn(previous, expected, desired)) {
                     return false;
                 }
@@ -187,7 +179,7 @@ final class LeaseWord {
     private long look(OutcomeUnknownException lost, long giveUpNanos) {
         while (true) {
             try {
-                return session.operations().atomic(Kind.FETCH_AND_ADD, session.wordRow(), remote, 0, 0);
+                return session.operations().atomic(Kind.FETCH_AND_ADD, session.wordRow().inChain(), remote, 0, 0);
             } catch (OutcomeUnknownException e) {
                 if (SystemClock.NANOS.getAsLong() - giveUpNanos >= 0) {
                     throw e;

@@ -163,7 +163,7 @@ final class MemoryDesk {
         if (offset < 0 || lengthBytes < 1 && !acquire.wholeChunk()) {
             throw bad("range " + offset + " of " + lengthBytes + " bytes is none");
         }
-        if (acquire.access() == 0 || (acquire.access() & ~AccessRight.mask(EnumSet.allOf(AccessRight.class))) != 0) {
+        if (acquire.access() == 0 || (acquire.access() & ~AccessBits.mask(EnumSet.allOf(AccessRight.class))) != 0) {
             throw bad("access bits 0x" + Integer.toHexString(acquire.access()) + " are none of READ, WRITE and ATOMIC");
         }
         if (acquire.unitNanos() < 1 || acquire.units() < 1 || acquire.maxLifeNanos() < 1 || acquire.patienceNanos() < 0) {
@@ -178,7 +178,7 @@ final class MemoryDesk {
 
     /// In a heap whoever writes excludes others, and atomics without exclusion are for words that all clients treat so.
     private static void checkHeapRule(Allocation space, Acquire acquire) throws RefusedException {
-        boolean wantsAtomic = AccessRight.ATOMIC.in(acquire.access());
+        boolean wantsAtomic = AccessBits.allows(acquire.access(), AccessRight.ATOMIC);
         boolean allowed = switch (space.use()) {
             case Use.OfSession _, Use.Named _ -> {
                 if (acquire.wholeChunk()) {
@@ -186,9 +186,9 @@ final class MemoryDesk {
                 }
                 yield true;
             }
-            case Use.HeapRoot _ -> !AccessRight.WRITE.in(acquire.access());
+            case Use.HeapRoot _ -> !AccessBits.allows(acquire.access(), AccessRight.WRITE);
             case Use.HeapChunk(NodeHeap _, HeapKind kind) ->
-                !AccessRight.WRITE.in(acquire.access()) && !(wantsAtomic && kind != HeapKind.INDEX);
+                !AccessBits.allows(acquire.access(), AccessRight.WRITE) && !(wantsAtomic && kind != HeapKind.INDEX);
         };
         if (!allowed && acquire.mode() != LeaseMode.EXCLUSIVE) {
             throw new RefusedException(Reason.NOT_PERMITTED, "in a heap WRITE, and outside its root and its INDEX chunks ATOMIC, "

@@ -56,7 +56,8 @@ public final class MemoryNode implements AutoCloseable {
     private static MemoryNode start(RdmaDevice device, boolean owned, NodeOptions options) {
         // The device may bring the first client before the rest of the node is made.
         CompletableFuture<NodeControl> ready = new CompletableFuture<>();
-        NodeFabric fabric = NodeFabric.open(device, owned, options, request -> ready.join().onRequest(request));
+        NodeFabric.Limits limits = new NodeFabric.Limits(LeaseRegister.ROUND_MAX, ControlConnection.COMPLETIONS_MAX);
+        NodeFabric fabric = NodeFabric.open(device, owned, options, limits, request -> ready.join().onRequest(request));
         try {
             SecureRandom secret = new SecureRandom();
             NodeControl control = new NodeControl(options, newEpoch(secret), new SplittableRandom(secret.nextLong()), fabric);

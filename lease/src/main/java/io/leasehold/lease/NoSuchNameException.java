@@ -13,4 +13,9 @@ public final class NoSuchNameException extends LeaseException {
     NoSuchNameException(String message) {
         this(message, null);
     }
+
+    /// Reports a name that does not exist: nothing was read or changed.
+    public static NoSuchNameException of(String message, @Nullable Throwable cause) {
+        return new NoSuchNameException(message, cause);
+    }
 }

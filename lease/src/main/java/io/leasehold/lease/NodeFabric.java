@@ -14,7 +14,6 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayDeque;
 import java.util.UUID;
-import java.util.function.Consumer;
 
 /// What a node has of its device. Protection domains keep three kinds of queue pair apart, so that a key opens nothing through a
 /// queue pair that it is not meant for:
@@ -27,8 +26,6 @@ import java.util.function.Consumer;
 final class NodeFabric implements AutoCloseable {
     /// Control connections beyond one for each session: of clients about to introduce themselves, and of sessions that come back.
     private static final int CONNECTIONS_SPARE = 64;
-    /// Every request of a chain that fails completes; chains that were given up may still do so while the next ones run.
-    private static final int CHAIN_COMPLETIONS = 2 * 2 * LeaseRegister.ROUND_MAX + 16 * DataPath.STEPS_MAX;
     private static final long PAGE_BYTES = 4096;
 
     private static final System.Logger LOG = System.getLogger(NodeFabric.class.getName());
@@ -45,7 +42,14 @@ final class NodeFabric implements AutoCloseable {
     private final Backing backing;
     private final int connectionsMax;
 
-    private NodeFabric(RdmaDevice device, NodeOptions options, ConnectionHandler handler, ArrayDeque<AutoCloseable> opened) {
+    /// The limits that size the completion queues.
+    ///
+    /// @param roundMax the most leases that one round begins or ends
+    /// @param connectionCompletionsMax the most completions that one control connection has outstanding
+    record Limits(int roundMax, int connectionCompletionsMax) {
+    }
+
+    private NodeFabric(RdmaDevice device, NodeOptions options, Limits limits, ConnectionHandler handler, ArrayDeque<AutoCloseable> opened) {
         DeviceRequirements.check(device);
         this.device = device;
         this.opened = opened;
@@ -54,9 +58,11 @@ final class NodeFabric implements AutoCloseable {
         controlDomain = open(device.allocateProtectionDomain());
         loopBack = open(new LoopBack(device));
         int completionsMax = attributes.maxCompletionEntries();
-        chainCompletions = open(device.createCompletionQueue(Math.min(CHAIN_COMPLETIONS, completionsMax)));
-        connectionsMax = Math.min(options.maxSessions() + CONNECTIONS_SPARE, completionsMax / ControlConnection.COMPLETIONS_MAX);
-        controlCompletions = open(device.createCompletionQueue(connectionsMax * ControlConnection.COMPLETIONS_MAX));
+        // Every request of a chain that fails completes; chains that were given up may still do so while the next ones run.
+        int chainEntries = 2 * 2 * limits.roundMax() + 16 * DataPath.STEPS_MAX;
+        chainCompletions = open(device.createCompletionQueue(Math.min(chainEntries, completionsMax)));
+        connectionsMax = Math.min(options.maxSessions() + CONNECTIONS_SPARE, completionsMax / limits.connectionCompletionsMax());
+        controlCompletions = open(device.createCompletionQueue(connectionsMax * limits.connectionCompletionsMax()));
         Arena arena = Arena.ofShared();
         memory = arena.allocate(options.memoryBytes(), PAGE_BYTES);
         backing = openBacking(options, arena);
@@ -65,13 +71,13 @@ final class NodeFabric implements AutoCloseable {
     /// Opens what a node of `options` needs, and listens; `handler` may be called at once.
     ///
     /// @param owned whether the device is closed with it, also if this fails
-    static NodeFabric open(RdmaDevice device, boolean owned, NodeOptions options, ConnectionHandler handler) {
+    static NodeFabric open(RdmaDevice device, boolean owned, NodeOptions options, Limits limits, ConnectionHandler handler) {
         ArrayDeque<AutoCloseable> opened = new ArrayDeque<>();
         if (owned) {
             opened.push(device);
         }
         try {
-            return new NodeFabric(device, options, handler, opened);
+            return new NodeFabric(device, options, limits, handler, opened);
         } catch (RuntimeException | Error e) {
             closeAll(opened);
             throw e;
@@ -136,6 +142,10 @@ final class NodeFabric implements AutoCloseable {
         return loopBack;
     }
 
+    ProtectionDomain controlDomain() {
+        return controlDomain;
+    }
+
     CompletionQueue controlCompletions() {
         return controlCompletions;
     }
@@ -158,10 +168,6 @@ final class NodeFabric implements AutoCloseable {
     /// A row of lease words for a session.
     WordRow newRow(int words) {
         return new WordRow(words, loopBack.domain());
-    }
-
-    ControlConnection newControlConnection(long serial, UUID claimed, Consumer<ControlConnection> onTouched) {
-        return new ControlConnection(serial, claimed, onTouched, controlDomain, controlCompletions);
     }
 
     /// A data queue pair, in the domain of its session.

@@ -15,7 +15,7 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /// What a node knows of a session. Touched by the control thread alone.
-final class NodeSession {
+final class NodeSession implements Grantee {
     /// Most data queue pairs of a session: one in use, and the spare ones that [SessionOptions] allow.
     static final int PATHS_MAX = 16;
     /// How often a session gets another data queue pair, once it has had as many as it may have at a time. A client that breaks one after
@@ -76,8 +76,24 @@ final class NodeSession {
         term = new Timer<>(() -> termOver.accept(this));
     }
 
+    @Override
+    public WordRow row() {
+        return row;
+    }
+
+    @Override
+    public RevokedKeys revokedKeys() {
+        return revokedKeys;
+    }
+
+    @Override
+    public @Nullable DataPath active() {
+        return active;
+    }
+
     /// Whether something can be opened to it.
-    boolean isActive() {
+    @Override
+    public boolean isActive() {
         return active != null && active.isUsable();
     }
 

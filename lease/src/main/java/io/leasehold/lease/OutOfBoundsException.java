@@ -13,4 +13,9 @@ public final class OutOfBoundsException extends LeaseException {
     OutOfBoundsException(String message) {
         this(message, null);
     }
+
+    /// Reports a range that is out of bounds: nothing was read or changed.
+    public static OutOfBoundsException of(String message, @Nullable Throwable cause) {
+        return new OutOfBoundsException(message, cause);
+    }
 }

@@ -12,7 +12,7 @@ final class Permissions {
     private static final System.Logger LOG = System.getLogger(Permissions.class.getName());
     private static final Set<AccessRight> READ = Set.of(AccessRight.READ);
     private static final Set<AccessRight> WRITE = Set.of(AccessRight.WRITE);
-    private static final int READ_AND_ATOMIC = AccessRight.mask(Set.of(AccessRight.READ, AccessRight.ATOMIC));
+    private static final int READ_AND_ATOMIC = AccessBits.mask(Set.of(AccessRight.READ, AccessRight.ATOMIC));
 
     private final AccessPolicy policy;
 
@@ -40,14 +40,14 @@ final class Permissions {
     /// may not write, it gets READ alone instead of a refusal: it goes on reading, and the device refuses its atomics.
     Acquire narrowForOldReader(NodeSession session, Target target, Acquire acquire) {
         boolean isIndexLease = acquire.access() == READ_AND_ATOMIC && (acquire.wholeChunk() || isCatalogueEntry(target));
-        return isIndexLease && !allows(session, target, rightsFor(target, acquire)) ? acquire.withAccess(AccessRight.mask(READ)) : acquire;
+        return isIndexLease && !allows(session, target, rightsFor(target, acquire)) ? acquire.withAccess(AccessBits.mask(READ)) : acquire;
     }
 
     /// An exclusive lease keeps others from writing, and one atomic can remove an entry of a structure or a name of the cluster. So
     /// both need WRITE. On other named memory ATOMIC is a right of its own, for counters and locks.
     private static Set<AccessRight> rightsFor(Target target, Acquire acquire) {
         Set<AccessRight> rights = EnumSet.allOf(AccessRight.class);
-        rights.removeIf(right -> !right.in(acquire.access()));
+        rights.removeIf(right -> !AccessBits.allows(acquire.access(), right));
         boolean changesStructure = rights.contains(AccessRight.ATOMIC) && (target.kind() == Kind.HEAP || isCatalogueEntry(target));
         if (changesStructure || acquire.mode() == LeaseMode.EXCLUSIVE) {
             rights.add(AccessRight.WRITE);

@@ -9,7 +9,7 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /// Locks on ranges of bytes: two claims conflict if they share a byte and their modes exclude each other
-/// ([LeaseMode#conflictsWith]).
+/// ([#conflict]).
 ///
 /// First come, first served: a claim waits for every conflicting claim that was made before it, held or waiting, and for nothing
 /// else; so none starves, and claims that do not conflict pass each other. A claim counts those it waits for, and holds its range
@@ -90,9 +90,14 @@ final class RangeLocks<O> {
         }
     }
 
+    /// Whether two overlapping leases with these modes may not live at the same time.
+    static boolean conflict(LeaseMode one, LeaseMode other) {
+        return one != LeaseMode.UNCHECKED && other != LeaseMode.UNCHECKED && (one == LeaseMode.EXCLUSIVE || other == LeaseMode.EXCLUSIVE);
+    }
+
     private void forEachConflicting(Claim<O> claim, Consumer<Claim<O>> found) {
         for (LeaseMode mode : LeaseMode.values()) {
-            if (mode.conflictsWith(claim.mode)) {
+            if (conflict(mode, claim.mode)) {
                 index(mode).forEachOverlapping(claim.start, claim.end, found);
             }
         }

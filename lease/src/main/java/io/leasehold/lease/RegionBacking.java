@@ -32,7 +32,7 @@ final class RegionBacking implements Backing {
 
     private final RdmaDevice device;
     private final MemorySegment memory;
-    private final Map<NodeSession, Ground> grounds = new HashMap<>();
+    private final Map<Grantee, Ground> grounds = new HashMap<>();
     private final Set<Registration> openings = new HashSet<>();
 
     /// What a session has to itself.
@@ -160,12 +160,12 @@ final class RegionBacking implements Backing {
     }
 
     @Override
-    public void enter(NodeSession session) {
-        grounds.put(session, new Ground(new DataDomain(device.allocateProtectionDomain()), session.revokedKeys));
+    public void enter(Grantee session) {
+        grounds.put(session, new Ground(new DataDomain(device.allocateProtectionDomain()), session.revokedKeys()));
     }
 
     @Override
-    public boolean leave(NodeSession session) {
+    public boolean leave(Grantee session) {
         Ground ground = ground(session);
         if (ground.allMemory != null && !ground.allMemory.release()) {
             return false;
@@ -175,23 +175,23 @@ final class RegionBacking implements Backing {
         return true;
     }
 
-    private Ground ground(NodeSession session) {
+    private Ground ground(Grantee session) {
         return Objects.requireNonNull(grounds.get(session));
     }
 
     @Override
-    public DataDomain domain(NodeSession session) {
+    public DataDomain domain(Grantee session) {
         return ground(session).domain;
     }
 
     @Override
-    public Opening take(NodeSession session, LeaseTerms terms) {
+    public Opening take(Grantee session, LeaseTerms terms) {
         return new Registration(ground(session), memory.asSlice(terms.offset(), terms.lengthBytes()), terms.access());
     }
 
     @Override
-    public Opening takeRow(NodeSession session) {
-        return new Registration(ground(session), session.row.memory(), AccessFlag.REMOTE_ATOMIC.bit());
+    public Opening takeRow(Grantee session) {
+        return new Registration(ground(session), session.row().memory(), AccessFlag.REMOTE_ATOMIC.bit());
     }
 
     @Override
@@ -205,10 +205,10 @@ final class RegionBacking implements Backing {
     }
 
     @Override
-    public int unprotectedKey(NodeSession session) throws RefusedException {
+    public int unprotectedKey(Grantee session) throws RefusedException {
         Ground ground = ground(session);
         if (ground.allMemory == null) {
-            Registration all = new Registration(ground, memory, AccessRight.mask(Set.of(AccessRight.values())));
+            Registration all = new Registration(ground, memory, AccessBits.mask(Set.of(AccessRight.values())));
             ground.allMemory = all;
             all.open();
         }

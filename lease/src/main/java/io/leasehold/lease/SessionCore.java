@@ -73,10 +73,11 @@ final class SessionCore {
         timeoutNanos = SystemClock.nanosOf(options.requestTimeout());
         state = new SessionState(node);
         clock = new ClusterClock(options.clock(), options.drift());
-        connector = new Connector(device, ownsDevice, node, id, options);
+        connector = new Connector(device, ownsDevice, node, id, options,
+                SingleOperations.scratchBytes(options.depth(), options.scratchBytes()));
         control = new ControlChannel(connector, state, clock, callbacks);
         path = new ChainPath(connector.dataCompletions(), callbacks, state);
-        failure = new ChainFailure(state, clock);
+        failure = new ChainFailure(state);
         operations = new SingleOperations(path, state, failure, callbacks, connector.scratch(), options.depth(), timeoutNanos);
         batches = new BatchPool(connector, path, state, options.depth());
         leases = new LeaseTable(this);

@@ -43,10 +43,10 @@ final class SessionState {
         return ending.compareAndSet(null, new Ending(why, detail, cause));
     }
 
-    /// How operations end that were not carried out when the session ended.
-    WorkChain.Fault faultOfRest() {
+    /// Whether the session has ended because it could not reach the node.
+    boolean isUnreachable() {
         Ending now = ending.get();
-        return now != null && now.why == End.UNREACHABLE ? WorkChain.Fault.UNREACHABLE : WorkChain.Fault.CLOSED;
+        return now != null && now.why == End.UNREACHABLE;
     }
 
     /// Does nothing while the session is open.
@@ -64,9 +64,9 @@ final class SessionState {
         }
         return switch (now.why) {
             case CLOSED -> new IllegalStateException("session is closed; " + operation + " at " + node + " was not carried out");
-            case ENDED -> new LeaseExpiredException(
+            case ENDED -> LeaseExpiredException.of(
                     node + ": " + operation + ": the session has ended (" + now.detail + "); connect a new one", now.cause);
-            case UNREACHABLE -> new NodeUnavailableException(node + ": " + operation + ": the session gave the node up ("
+            case UNREACHABLE -> NodeUnavailableException.of(node + ": " + operation + ": the session gave the node up ("
                     + now.detail + "); connect a new one", now.cause);
         };
     }
@@ -75,14 +75,14 @@ final class SessionState {
     RuntimeException exception(String operation, Failed failed, long elapsedNanos) {
         String message = node + ": " + operation + " failed after " + elapsedNanos / 1_000 + " µs: " + failed.detail();
         return switch (failed.reason()) {
-            case CONFLICT -> new LeaseConflictException(message + "; try again, or with more patience");
+            case CONFLICT -> LeaseConflictException.of(message + "; try again, or with more patience", null);
             case OUT_OF_WINDOWS, OUT_OF_WORDS, OUT_OF_MEMORY, OUT_OF_SESSIONS ->
-                new CapacityException(message + "; free something, or start the node with higher limits");
-            case OUT_OF_BOUNDS -> new OutOfBoundsException(message);
-            case NOT_PERMITTED -> new AccessDeniedException(message);
-            case NO_SUCH_NAME -> new NoSuchNameException(message);
-            case SESSION_ENDED -> new LeaseExpiredException(message + "; connect a new session");
-            case UNAVAILABLE -> new NodeUnavailableException(message + "; try again later");
+                CapacityException.of(message + "; free something, or start the node with higher limits");
+            case OUT_OF_BOUNDS -> OutOfBoundsException.of(message, null);
+            case NOT_PERMITTED -> AccessDeniedException.of(message, null);
+            case NO_SUCH_NAME -> NoSuchNameException.of(message, null);
+            case SESSION_ENDED -> LeaseExpiredException.of(message + "; connect a new session", null);
+            case UNAVAILABLE -> NodeUnavailableException.of(message + "; try again later", null);
             case BAD_REQUEST -> new IllegalArgumentException(message);
         };
     }

@@ -68,7 +68,7 @@ final class SingleOperations {
     }
 
     /// Reads into `into`, at most [#transferMax()] bytes.
-    void read(Lease lease, long remote, MemorySegment into) {
+    void read(ChainLease lease, long remote, MemorySegment into) {
         WorkChain chain = take();
         int length = (int) into.byteSize();
         long local = (long) chain.number * scratchBytes;
@@ -82,7 +82,7 @@ final class SingleOperations {
     }
 
     /// Writes all of `from`, at most [#transferMax()] bytes.
-    void write(Lease lease, long remote, MemorySegment from) {
+    void write(ChainLease lease, long remote, MemorySegment from) {
         WorkChain chain = take();
         int length = (int) from.byteSize();
         long local = (long) chain.number * scratchBytes;
@@ -98,7 +98,7 @@ final class SingleOperations {
     }
 
     /// Writes all of `from`, at most [#transferMax()] bytes.
-    void write(Lease lease, long remote, byte[] from) {
+    void write(ChainLease lease, long remote, byte[] from) {
         WorkChain chain = take();
         long local = (long) chain.number * scratchBytes;
         MemorySegment.copy(from, 0, memory, ValueLayout.JAVA_BYTE, local, from.length);
@@ -110,7 +110,7 @@ final class SingleOperations {
     /// A compare-and-swap or a fetch-and-add.
     ///
     /// @return the word before
-    long atomic(Kind kind, Lease lease, long remote, long operand, long desired) {
+    long atomic(Kind kind, ChainLease lease, long remote, long operand, long desired) {
         WorkChain chain = take();
         long local = (long) chain.number * scratchBytes;
         chain.add(kind, lease, remote, Long.BYTES, local, operand, desired);
@@ -177,8 +177,8 @@ final class SingleOperations {
         }
         if (chain == null) {
             state.requireOpen("operation");
-            throw new NodeUnavailableException(state.node() + ": all " + pool.length + " operations of the session were on the way for "
-                    + timeoutNanos / 1_000_000 + " ms; the node is slow, or the session needs a larger depth");
+            throw NodeUnavailableException.of(state.node() + ": all " + pool.length + " operations of the session were on the way for "
+                    + timeoutNanos / 1_000_000 + " ms; the node is slow, or the session needs a larger depth", null);
         }
         return chain;
     }

@@ -66,7 +66,8 @@ final class SparePairs {
             }
             long left = deadlineNanos - SystemClock.NANOS.getAsLong();
             if (!first && left <= 0) {
-                throw new NodeUnavailableException(state.node() + ": no spare data queue pair could be connected in time; is the node up?");
+                throw NodeUnavailableException.of(state.node() + ": no spare data queue pair could be connected in time; is the node up?",
+                        null);
             }
             first = false;
             connectMissing();

@@ -28,7 +28,7 @@ final class WindowBacking implements Backing {
     private final WindowPool windows;
     private final ChainRunner chains;
     // The rows of lease words, as windows are bound to them.
-    private final Map<NodeSession, MemoryRegion> rows = new HashMap<>();
+    private final Map<Grantee, MemoryRegion> rows = new HashMap<>();
     private final Set<DataPath> paths = new LinkedHashSet<>();
 
     /// @param memory all memory
@@ -63,7 +63,7 @@ final class WindowBacking implements Backing {
 
     /// A window and what it is for.
     final class Binding implements Opening {
-        private final NodeSession session;
+        private final Grantee session;
         private final WindowPool.Window window;
         private final MemoryRegion region;
         private final long address;
@@ -72,7 +72,7 @@ final class WindowBacking implements Backing {
         private @Nullable Step bind;
         private @Nullable Step invalidation;
 
-        private Binding(NodeSession session, WindowPool.Window window, MemoryRegion region, long address, long lengthBytes,
+        private Binding(Grantee session, WindowPool.Window window, MemoryRegion region, long address, long lengthBytes,
                 int access) {
             this.session = session;
             this.window = window;
@@ -124,8 +124,8 @@ final class WindowBacking implements Backing {
         }
     }
 
-    private DataPath path(NodeSession session) {
-        DataPath path = Objects.requireNonNull(session.active);
+    private DataPath path(Grantee session) {
+        DataPath path = Objects.requireNonNull(session.active());
         if (!path.hasRoom()) {
             run();
         }
@@ -145,12 +145,12 @@ final class WindowBacking implements Backing {
     }
 
     @Override
-    public void enter(NodeSession session) {
-        rows.put(session, register(session.row.memory(), AccessFlag.LOCAL_WRITE, AccessFlag.MW_BIND));
+    public void enter(Grantee session) {
+        rows.put(session, register(session.row().memory(), AccessFlag.LOCAL_WRITE, AccessFlag.MW_BIND));
     }
 
     @Override
-    public boolean leave(NodeSession session) {
+    public boolean leave(Grantee session) {
         MemoryRegion row = rows.get(session);
         if (row != null) {
             try {
@@ -164,23 +164,23 @@ final class WindowBacking implements Backing {
     }
 
     @Override
-    public DataDomain domain(NodeSession session) {
+    public DataDomain domain(Grantee session) {
         return domain;
     }
 
     @Override
-    public Opening take(NodeSession session, LeaseTerms terms) throws RefusedException {
+    public Opening take(Grantee session, LeaseTerms terms) throws RefusedException {
         return new Binding(session, takeWindow(session), data, data.address() + terms.offset(), terms.lengthBytes(), terms.access());
     }
 
     @Override
-    public Opening takeRow(NodeSession session) throws RefusedException {
+    public Opening takeRow(Grantee session) throws RefusedException {
         MemoryRegion row = Objects.requireNonNull(rows.get(session));
         return new Binding(session, takeWindow(session), row, row.address(), row.lengthBytes(), AccessFlag.REMOTE_ATOMIC.bit());
     }
 
-    private WindowPool.Window takeWindow(NodeSession session) throws RefusedException {
-        WindowPool.Window window = windows.take(session.revokedKeys);
+    private WindowPool.Window takeWindow(Grantee session) throws RefusedException {
+        WindowPool.Window window = windows.take(session.revokedKeys());
         if (window == null) {
             throw new RefusedException(Reason.OUT_OF_WINDOWS,
                     "the node's device has no window left; raise maxWindows of its DeviceOptions");
@@ -194,7 +194,7 @@ final class WindowBacking implements Backing {
     }
 
     @Override
-    public int unprotectedKey(NodeSession session) {
+    public int unprotectedKey(Grantee session) {
         return Objects.requireNonNull(unprotected, "the options allow it").remoteKey();
     }
 

@@ -8,7 +8,7 @@ import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
 import java.util.EnumSet;
 
-/// The lease words of one session, one under the other, and the node's own record of them; [LeaseWord] draws one.
+/// The lease words of one session, one under the other, and the node's own record of them; [WordBits] packs one.
 ///
 /// The session may scribble in its row as it likes, so the record is the truth: a word's era grows by one whenever a lease that
 /// uses it ends. The row is registered here for the node's own swaps; [Backing] opens it to the session, for atomics only. Its

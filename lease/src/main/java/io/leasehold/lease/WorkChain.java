@@ -8,6 +8,7 @@ import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.util.Arrays;
 import java.util.Objects;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// Data operations that are posted with one doorbell, carried out in order, and waited for together. Reused for ever: a single
@@ -85,7 +86,7 @@ final class WorkChain {
     MemorySegment memory;
 
     private Kind[] kinds;
-    private Lease[] leases;
+    private ChainLease[] leases;
     private long[] remotes;
     private int[] lengths;
     private long[] locals;
@@ -95,7 +96,7 @@ final class WorkChain {
     /// Whether one of the leases has a deadline.
     private boolean mayExpire;
     /// Leases that must live whenever it is posted, besides those of its operations: the first `reliedCount`.
-    private Lease[] relied = {};
+    private ChainLease[] relied = {};
     private int reliedCount;
 
     int from;
@@ -136,7 +137,7 @@ final class WorkChain {
         this.region = region;
         this.memory = memory;
         kinds = new Kind[capacity];
-        leases = new Lease[capacity];
+        leases = new ChainLease[capacity];
         remotes = new long[capacity];
         lengths = new int[capacity];
         locals = new long[capacity];
@@ -152,7 +153,7 @@ final class WorkChain {
         return kinds[position];
     }
 
-    Lease lease(int position) {
+    ChainLease lease(int position) {
         return leases[position];
     }
 
@@ -169,7 +170,7 @@ final class WorkChain {
     }
 
     /// Adds an operation at the remote address `remote` whose bytes pass through the region at `local`.
-    void add(Kind kind, Lease lease, long remote, int lengthBytes, long local, long operand, long desired) {
+    void add(Kind kind, ChainLease lease, long remote, int lengthBytes, long local, long operand, long desired) {
         if (size == kinds.length) {
             grow();
         }
@@ -190,16 +191,17 @@ final class WorkChain {
     }
 
     /// Has nothing be posted once one of the first `count` of `others` has ended.
-    void relyOn(Lease[] others, int count) {
+    <L> void relyOn(L[] others, int count, Function<L, ChainLease> view) {
         if (relied.length < count) {
-            relied = new Lease[others.length];
+            relied = new ChainLease[others.length];
         }
         for (int i = 0; i < count; i++) {
+            ChainLease other = view.apply(others[i]);
             // Mostly the same again, as above.
-            if (relied[i] != others[i]) {
-                relied[i] = others[i];
+            if (relied[i] != other) {
+                relied[i] = other;
             }
-            mayExpire |= others[i].hasDeadline();
+            mayExpire |= other.hasDeadline();
         }
         reliedCount = count;
     }
@@ -288,9 +290,9 @@ final class WorkChain {
                 return from;
             }
         }
-        Lease seen = null;
+        ChainLease seen = null;
         for (int i = from; i < size; i++) {
-            Lease lease = leases[i];
+            ChainLease lease = leases[i];
             if (lease != seen && !lease.isUsableOn(target.generation, latestNodeNanos)) {
                 return i;
             }
@@ -300,7 +302,7 @@ final class WorkChain {
     }
 
     /// The lease whose end kept it from being posted.
-    Lease expired() {
+    ChainLease expired() {
         for (int i = 0; i < reliedCount; i++) {
             if (!relied[i].isLive()) {
                 return relied[i];
@@ -432,15 +434,18 @@ final class WorkChain {
         return -1;
     }
 
-    /// How the operation at `position` ended; the chain has ended.
-    Batch.Outcome outcome(int position) {
-        if (position < from) {
-            return Batch.Outcome.DONE;
-        }
-        if (position < doubtEnd) {
-            return Batch.Outcome.UNKNOWN;
-        }
-        boolean refused = fault == Fault.REFUSED || fault == Fault.EXPIRED;
-        return position == from && refused ? Batch.Outcome.REFUSED : Batch.Outcome.NOT_EXECUTED;
+    /// Whether the operation at `position` was carried out; the chain has ended.
+    boolean wasDone(int position) {
+        return position < from;
+    }
+
+    /// Whether it is unknown if the operation at `position` was carried out; the chain has ended.
+    boolean staysInDoubt(int position) {
+        return position >= from && position < doubtEnd;
+    }
+
+    /// Whether the chain ended at `position` because no live lease allowed that operation.
+    boolean wasRefused(int position) {
+        return position == from && (fault == Fault.REFUSED || fault == Fault.EXPIRED);
     }
 }

@@ -255,7 +255,7 @@ final class BareClient implements AutoCloseable {
     /// @return a [Granted] or a [Failed]
     Reply tryAcquire(long offset, long lengthBytes, Set<AccessRight> rights, LeaseMode mode, Duration term,
             Duration patience) {
-        Reply reply = call(new Acquire(offset, lengthBytes, AccessRight.mask(rights), mode, UNIT_NANOS,
+        Reply reply = call(new Acquire(offset, lengthBytes, AccessBits.mask(rights), mode, UNIT_NANOS,
                 Math.toIntExact(term.toNanos() / UNIT_NANOS), welcome.maxTermNanos(), patience.toNanos(), false));
         if (reply instanceof Granted granted) {
             keys.put(granted.lease(), granted.key());

@@ -230,7 +230,7 @@ final class Capacity implements LeaseProperty<List<Capacity.Step>> {
         assertThat(client.read(client.address(arena), client.key(lease), ARENA_BYTES)).as("an access under %s", lease)
                 .isEqualTo(SUCCESS);
         assertThat(client.fetchAndAdd(client.wordAddress(lease), client.wordKey(), 0)).isEqualTo(SUCCESS);
-        assertThat(client.previous()).as("the word of %s", lease).isEqualTo(LeaseWord.word(lease.era(), lease.units()));
+        assertThat(client.previous()).as("the word of %s", lease).isEqualTo(WordBits.word(lease.era(), lease.units()));
     }
 
     private static void relinquish(Holder holder, int which) {

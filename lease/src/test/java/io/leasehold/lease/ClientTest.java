@@ -83,7 +83,7 @@ class ClientTest {
     /// An access that the node's device refuses, which breaks the active queue pair.
     private void provokeAccessError() {
         Lease stray = new Lease(session.core(), node.memory.address(), 8, Set.of(AccessRight.ATOMIC), 0xbad00);
-        session.core().operations().atomic(Kind.FETCH_AND_ADD, stray, node.memory.address(), 1, 0);
+        session.core().operations().atomic(Kind.FETCH_AND_ADD, stray.inChain(), node.memory.address(), 1, 0);
     }
 
     @Test
@@ -521,7 +521,7 @@ class ClientTest {
         Lease lease = session.acquireWrite(START, 64, Duration.ofMillis(500));
         lease.extend(Duration.ofSeconds(5));
         assertThat(lease.remaining()).isGreaterThan(Duration.ofSeconds(5));
-        assertThat(LeaseWord.unitsOf(node.words.get(ValueLayout.JAVA_LONG, 0))).isEqualTo(5_500_000);
+        assertThat(WordBits.unitsOf(node.words.get(ValueLayout.JAVA_LONG, 0))).isEqualTo(5_500_000);
         assertThatThrownBy(() -> lease.extend(Duration.ofHours(1))).isInstanceOf(LeaseExpiredException.class)
                 .hasMessageContaining("maxLife");
         assertThat(lease.isLive()).isTrue();
@@ -532,7 +532,7 @@ class ClientTest {
         Lease lease = session.acquireWrite(START, 64, Duration.ofSeconds(5));
         AtomicInteger lost = new AtomicInteger();
         lease.onLost(lost::incrementAndGet);
-        node.words.set(ValueLayout.JAVA_LONG, 0, LeaseWord.word(2, 0));
+        node.words.set(ValueLayout.JAVA_LONG, 0, WordBits.word(2, 0));
         assertThatThrownBy(() -> lease.extend(Duration.ofSeconds(1))).isInstanceOf(LeaseExpiredException.class);
         await(() -> lost.get() == 1);
         assertThat(lease.isLive()).isFalse();
@@ -552,7 +552,7 @@ class ClientTest {
         for (Thread thread : threads) {
             thread.join();
         }
-        assertThat(LeaseWord.unitsOf(node.words.get(ValueLayout.JAVA_LONG, 0))).isEqualTo(1_800_000);
+        assertThat(WordBits.unitsOf(node.words.get(ValueLayout.JAVA_LONG, 0))).isEqualTo(1_800_000);
     }
 
     @Test

@@ -211,7 +211,7 @@ final class Death implements LeaseProperty<Death.Life> {
 
         private ControlMessage.Request request(Deed deed) {
             return switch (deed) {
-                case ACQUIRE, SHARE -> new Acquire(arena.offset(), ARENA_BYTES, AccessRight.mask(Set.of(AccessRight.READ)),
+                case ACQUIRE, SHARE -> new Acquire(arena.offset(), ARENA_BYTES, AccessBits.mask(Set.of(AccessRight.READ)),
                         deed == Deed.ACQUIRE ? LeaseMode.EXCLUSIVE : LeaseMode.SHARED, BareClient.UNIT_NANOS,
                         (int) (LONGEST_TERM.toNanos() / BareClient.UNIT_NANOS), LONGEST_TERM.toNanos(),
                         BareClient.PATIENCE.toNanos(), false);

@@ -97,7 +97,7 @@ final class DoubtfulClient implements AutoCloseable {
 
     /// The deadline of the first lease as the node sees it, from its grant.
     Duration granted(Lease lease) {
-        return Duration.ofNanos(LeaseWord.unitsOf(word()) * node.client().leases.get(lease.id()).unitNanos());
+        return Duration.ofNanos(WordBits.unitsOf(word()) * node.client().leases.get(lease.id()).unitNanos());
     }
 
     @Override

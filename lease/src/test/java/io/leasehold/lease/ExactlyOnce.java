@@ -72,14 +72,13 @@ final class ExactlyOnce implements LeaseProperty<ExactlyOnce.Storm> {
 
     /// A lease that the library takes for one, on what the node's device refuses.
     private Lease forge(int way) {
-        long remote = lease.check(AccessRight.READ, 0, ARENA_BYTES);
-        int key = lease.key();
-        Set<AccessRight> all = Set.of(AccessRight.values());
+        long remote = PackageAccess.remote(lease);
+        int key = PackageAccess.key(lease);
         return switch (way % 3) {
             // Half a turn of the variants away: nobody comes there while the lease's window is bound anew a few times.
-            case 0 -> new Lease(lease.session(), remote, ARENA_BYTES, all, key ^ 0x80);
-            case 1 -> new Lease(lease.session(), remote, ARENA_BYTES, all, ~key);
-            default -> new Lease(lease.session(), remote + ARENA_BYTES - OWN, ARENA_BYTES, all, key);
+            case 0 -> PackageAccess.forge(lease, remote, ARENA_BYTES, key ^ 0x80);
+            case 1 -> PackageAccess.forge(lease, remote, ARENA_BYTES, ~key);
+            default -> PackageAccess.forge(lease, remote + ARENA_BYTES - OWN, ARENA_BYTES, key);
         };
     }
 

@@ -89,7 +89,7 @@ final class Expiry implements LeaseProperty<Expiry.Life> {
     }
 
     private boolean extend(Granted lease, int units) {
-        long word = LeaseWord.word(lease.era(), lease.units());
+        long word = WordBits.word(lease.era(), lease.units());
         WorkCompletionStatus status = client.compareAndSwap(client.wordAddress(lease), client.wordKey(), word, word + units);
         assertThat(status).as("the session's own lease words").isEqualTo(SUCCESS);
         return client.previous() == word;

@@ -73,7 +73,7 @@ class ExpiryRaceTest {
 
     private void pass(MemoryNode node, long nanos) {
         clock.addAndGet(nanos);
-        node.tick();
+        PackageAccess.tick(node);
         node.counts();
     }
 }

@@ -60,7 +60,7 @@ final class Extension implements LeaseProperty<Extension.Race> {
         Granted lease = holder.acquire(arena, BYTES, Set.of(AccessRight.values()), LeaseMode.EXCLUSIVE,
                 Duration.ofNanos(race.termMicros * 1_000L));
         long deadline = lease.beginNanos() + lease.units() * lease.unitNanos();
-        long word = LeaseWord.word(lease.era(), lease.units());
+        long word = WordBits.word(lease.era(), lease.units());
         long swapAt = deadline + aimNanos + race.jitterMicros * 1_000L;
         while (LeaseCluster.CLOCK.getAsLong() < swapAt) {
             Thread.onSpinWait();
@@ -76,7 +76,7 @@ final class Extension implements LeaseProperty<Extension.Race> {
         } else {
             expired++;
             aimNanos = Math.max(-40_000, aimNanos - 2_000);
-            assertThat(found).as("what the node left in the word").isEqualTo(LeaseWord.word(lease.era() + 1, 0));
+            assertThat(found).as("what the node left in the word").isEqualTo(WordBits.word(lease.era() + 1, 0));
             nodeIsRight(lease);
         }
     }

@@ -46,7 +46,7 @@ class ExtensionRaceTest {
     @Test
     void extensionInDoubtOfALeaseThatTheNodeEndedFails() {
         Lease lease = client.lease(Duration.ofSeconds(5));
-        client.doubt(WorkCompletionOpcode.COMP_SWAP, 1, () -> client.setWord(LeaseWord.word(2, 0)));
+        client.doubt(WorkCompletionOpcode.COMP_SWAP, 1, () -> client.setWord(WordBits.word(2, 0)));
         assertThatThrownBy(() -> lease.extend(Duration.ofSeconds(10))).isInstanceOf(LeaseExpiredException.class);
         assertThat(lease.isLive()).isFalse();
     }

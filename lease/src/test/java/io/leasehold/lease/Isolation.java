@@ -90,10 +90,10 @@ final class Isolation implements LeaseProperty<Isolation.Theft> {
         };
         int lengthBytes = theft.loot == Loot.RANGE && !theft.verb.isAtomic() ? theft.lengthBytes : Long.BYTES;
         // Would lengthen the holder's lease, if it were let in.
-        long operand = theft.loot == Loot.RANGE ? 0x0303_0303_0303_0303L : LeaseWord.word(lease.era(), lease.units() + 1);
+        long operand = theft.loot == Loot.RANGE ? 0x0303_0303_0303_0303L : WordBits.word(lease.era(), lease.units() + 1);
         thief.spoil((byte) 0);
         WorkCompletionStatus status = thief.access(theft.verb, address, key, lengthBytes,
-                LeaseWord.word(lease.era(), lease.units()), operand);
+                WordBits.word(lease.era(), lease.units()), operand);
         assertThat(status).as("%s, with address, length and key of the holder", theft).isIn(theft.verb.refusalsAt(address));
         assertThat(thief.fetched(lengthBytes)).as("what the thief got").containsOnly(0);
         thief.recover();

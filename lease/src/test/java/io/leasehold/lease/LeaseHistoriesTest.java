@@ -160,7 +160,7 @@ final class LeaseHistoriesTest {
     private record WordThatExpires(Long initial) implements Specification<Long> {
         @Override
         public @Nullable Long step(Long state, Operation operation) {
-            long expired = LeaseWord.word(LeaseWord.eraOf(initial) + 1, 0);
+            long expired = WordBits.word(WordBits.eraOf(initial) + 1, 0);
             long found = operation.result();
             if (found != state && found != expired) {
                 return null;
@@ -193,7 +193,7 @@ final class LeaseHistoriesTest {
     private static long liveWord(Session session) {
         for (int i = 0; i < WORDS; i++) {
             long word = session.core().wordRemote(i);
-            if (LeaseWord.unitsOf(atomic(session, Kind.FETCH_AND_ADD, word, 0, 0)) != 0) {
+            if (WordBits.unitsOf(atomic(session, Kind.FETCH_AND_ADD, word, 0, 0)) != 0) {
                 return word;
             }
         }
@@ -203,7 +203,7 @@ final class LeaseHistoriesTest {
     /// Moves the deadline by a little each time, and waits about as long: sooner or later the node is first.
     private static void extendUntilItEnds(Session session, long word, long granted, String name, History.Log log, Random random) {
         long seen = granted;
-        while (LeaseWord.eraOf(seen) == LeaseWord.eraOf(granted) && LeaseWord.unitsOf(seen) != 0) {
+        while (WordBits.eraOf(seen) == WordBits.eraOf(granted) && WordBits.unitsOf(seen) != 0) {
             long desired = seen + 100 + random.nextInt(200);
             long invoked = log.now();
             long found = atomic(session, Kind.COMPARE_AND_SWAP, word, seen, desired);
@@ -216,6 +216,6 @@ final class LeaseHistoriesTest {
     }
 
     private static long atomic(Session session, Kind kind, long word, long first, long second) {
-        return session.core().operations().atomic(kind, session.core().wordRow(), word, first, second);
+        return session.core().operations().atomic(kind, session.core().wordRow().inChain(), word, first, second);
     }
 }

@@ -163,8 +163,8 @@ final class MemoryNodeTest {
         long a = allocate(client, 64);
         Granted lease = granted(client, exclusive(a, 64));
         assertThat(lease.endNanos() - lease.beginNanos()).isEqualTo(1000 * MILLI);
-        long word = LeaseWord.word(lease.era(), lease.units());
-        assertThat(client.swapWord(lease.word(), word, LeaseWord.word(lease.era(), -1))).isEqualTo(word);
+        long word = WordBits.word(lease.era(), lease.units());
+        assertThat(client.swapWord(lease.word(), word, WordBits.word(lease.era(), -1))).isEqualTo(word);
         pass(1000 * MILLI - 1);
         assertThat(client.read(a, 64, lease.key())).isEqualTo(SUCCESS);
         pass(1024);
@@ -192,10 +192,10 @@ final class MemoryNodeTest {
         for (int i = 0; i < 4; i++) {
             leases.add(granted(client, exclusive(a + i * 64, 64)));
         }
-        long[] scribbles = {0, -1, LeaseWord.word(leases.get(2).era() + 1, 0), LeaseWord.word(leases.get(3).era(), 3)};
+        long[] scribbles = {0, -1, WordBits.word(leases.get(2).era() + 1, 0), WordBits.word(leases.get(3).era(), 3)};
         for (int i = 0; i < 4; i++) {
             Granted lease = leases.get(i);
-            client.swapWord(lease.word(), LeaseWord.word(lease.era(), lease.units()), scribbles[i]);
+            client.swapWord(lease.word(), WordBits.word(lease.era(), lease.units()), scribbles[i]);
         }
         pass(11 * MILLI);
         assertThat(fixture.counts().leases()).isZero();
@@ -320,7 +320,7 @@ final class MemoryNodeTest {
         }
         long data = extent(client, heap, HeapKind.DATA);
         long index = extent(client, heap, HeapKind.INDEX);
-        int readAtomic = AccessRight.mask(Set.of(AccessRight.READ, AccessRight.ATOMIC));
+        int readAtomic = AccessBits.mask(Set.of(AccessRight.READ, AccessRight.ATOMIC));
         for (LeaseMode mode : List.of(LeaseMode.UNCHECKED, LeaseMode.SHARED)) {
             for (long offset : new long[] {data, index, heap.rootOffset()}) {
                 assertFailed(client.call(acquire(offset, 64, ALL, mode, MILLI, 0)), Reason.NOT_PERMITTED);

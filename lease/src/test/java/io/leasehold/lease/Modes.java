@@ -34,7 +34,7 @@ final class Modes implements LeaseProperty<List<Modes.Step>> {
         /// Acquires without patience.
         record Acquire(int session, LeaseMode mode, int offset, int lengthBytes) implements Step {
             boolean conflictsWith(Acquire other) {
-                return mode.conflictsWith(other.mode) && offset < other.offset + other.lengthBytes
+                return RangeLocks.conflict(mode, other.mode) && offset < other.offset + other.lengthBytes
                         && other.offset < offset + lengthBytes;
             }
         }

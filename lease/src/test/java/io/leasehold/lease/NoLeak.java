@@ -214,14 +214,14 @@ final class NoLeak implements LeaseProperty<List<NoLeak.Life>> {
 
         private void fault(int salt) {
             Lease lease = any(leases, salt);
-            Lease forged = new Lease(lease.session(), 0, Long.MAX_VALUE, Set.of(AccessRight.values()), salt);
+            Lease forged = PackageAccess.forge(lease, 0, Long.MAX_VALUE, salt);
             assertThatThrownBy(() -> forged.fetchAndAdd(8L * salt, 1)).as("a forged lease")
                     .isInstanceOf(AccessDeniedException.class);
         }
 
         private static <T> T any(List<T> all, int salt) {
             if (all.isEmpty()) {
-                throw new OutOfBoundsException("there is none yet");
+                throw OutOfBoundsException.of("there is none yet", null);
             }
             return all.get(salt % all.size());
         }

@@ -294,8 +294,8 @@ final class NodeFaultsTest {
                 public void bound(int key, long address, long lengthBytes, int access, int queuePair) {
                     // The range is another's, and the client wakes up.
                     if (access != AccessFlag.REMOTE_ATOMIC.bit()) {
-                        extension.set(asleep.tryToSwapWord(lease.word(), LeaseWord.word(lease.era(), lease.units()),
-                                LeaseWord.word(lease.era(), lease.units() + 1)));
+                        extension.set(asleep.tryToSwapWord(lease.word(), WordBits.word(lease.era(), lease.units()),
+                                WordBits.word(lease.era(), lease.units() + 1)));
                     }
                 }
             });

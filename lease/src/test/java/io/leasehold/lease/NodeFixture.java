@@ -25,8 +25,8 @@ import java.util.concurrent.atomic.AtomicLong;
 /// clients vanish and their sessions end, and checks that nothing is left of them.
 final class NodeFixture implements AutoCloseable {
     static final long MILLI = 1_000_000;
-    static final int READ = AccessRight.mask(Set.of(AccessRight.READ));
-    static final int ALL = AccessRight.mask(EnumSet.allOf(AccessRight.class));
+    static final int READ = AccessBits.mask(Set.of(AccessRight.READ));
+    static final int ALL = AccessBits.mask(EnumSet.allOf(AccessRight.class));
     static final Duration SESSION_TERM = Duration.ofHours(1);
     static final NodeOptions OPTIONS = NodeOptions.ofMemory(4 << 20).withTerms(Duration.ofSeconds(60), SESSION_TERM);
 
@@ -72,7 +72,7 @@ final class NodeFixture implements AutoCloseable {
     /// Moves the clock, and waits until the node has done what is due.
     void pass(long nanos) {
         clock.addAndGet(nanos);
-        node.tick();
+        PackageAccess.tick(node);
         node.counts();
     }
 

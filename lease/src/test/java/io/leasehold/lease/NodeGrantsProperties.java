@@ -54,7 +54,7 @@ final class NodeGrantsProperties {
         }
 
         boolean conflictsWith(LeaseMode other, long offset, long length) {
-            return mode.conflictsWith(other) && grant.offset() < offset + length && offset < grant.offset() + grant.lengthBytes();
+            return RangeLocks.conflict(mode, other) && grant.offset() < offset + length && offset < grant.offset() + grant.lengthBytes();
         }
     }
 
@@ -196,7 +196,7 @@ final class NodeGrantsProperties {
             boolean writes = random.nextBoolean();
             WorkCompletionStatus status = writes ? raw.write(lease.grant.offset(), length, lease.key)
                     : raw.read(lease.grant.offset(), length, lease.key);
-            boolean allowed = (writes ? AccessRight.WRITE : AccessRight.READ).in(lease.access);
+            boolean allowed = AccessBits.allows(lease.access, writes ? AccessRight.WRITE : AccessRight.READ);
             assertThat(status).isEqualTo(allowed ? WorkCompletionStatus.SUCCESS : WorkCompletionStatus.REM_ACCESS_ERR);
             recover(client);
         }

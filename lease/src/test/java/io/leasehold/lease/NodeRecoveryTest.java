@@ -355,9 +355,9 @@ final class NodeRecoveryTest {
         Granted lease = granted(client, exclusive(a, 64));
         AtomicBoolean stop = new AtomicBoolean();
         Thread scribbler = Thread.ofPlatform().start(() -> {
-            long word = LeaseWord.word(lease.era(), lease.units());
+            long word = WordBits.word(lease.era(), lease.units());
             while (!stop.get()) {
-                long next = word == 0 ? LeaseWord.word(lease.era(), 1000) : 0;
+                long next = word == 0 ? WordBits.word(lease.era(), 1000) : 0;
                 long held = client.swapWord(lease.word(), word, next);
                 word = held == word ? next : held;
             }

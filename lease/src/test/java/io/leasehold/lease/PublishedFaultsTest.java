@@ -90,7 +90,7 @@ final class PublishedFaultsTest {
 
     // ---- what is called in place of what is here
 
-    static long swapWithoutLooking(SingleOperations operations, WorkChain.Kind kind, Lease lease, long remote, long expected,
+    static long swapWithoutLooking(SingleOperations operations, WorkChain.Kind kind, ChainLease lease, long remote, long expected,
             long desired) {
         operations.atomic(kind, lease, remote, expected, desired);
         return expected;

@@ -22,7 +22,7 @@ import net.jqwik.api.constraints.IntRange;
 final class RangeLocksProperties {
     private record Wanted(LeaseMode mode, int start, int end) {
         boolean conflictsWith(Wanted other) {
-            return mode.conflictsWith(other.mode) && start < other.end && other.start < end;
+            return RangeLocks.conflict(mode, other.mode) && start < other.end && other.start < end;
         }
     }
 

@@ -292,8 +292,8 @@ final class RawClient implements AutoCloseable {
 
     /// Extends a lease by one unit, as a client should.
     boolean extend(Granted lease, int units) {
-        long expected = LeaseWord.word(lease.era(), units);
-        return swapWord(lease.word(), expected, LeaseWord.word(lease.era(), units + 1)) == expected;
+        long expected = WordBits.word(lease.era(), units);
+        return swapWord(lease.word(), expected, WordBits.word(lease.era(), units + 1)) == expected;
     }
 
     QueuePair dataPair() {

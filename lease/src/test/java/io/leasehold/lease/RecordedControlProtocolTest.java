@@ -164,7 +164,7 @@ final class RecordedControlProtocolTest {
     }
 
     private static Acquire acquire(AccessRight right, LeaseMode mode, boolean wholeChunk) {
-        return new Acquire(1, 2, AccessRight.mask(Set.of(right)), mode, 3, 4, 5, 6, wholeChunk);
+        return new Acquire(1, 2, AccessBits.mask(Set.of(right)), mode, 3, 4, 5, 6, wholeChunk);
     }
 
     private static Reported reported(LeaseBacking backing) {

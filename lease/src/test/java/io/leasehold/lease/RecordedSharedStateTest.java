@@ -34,7 +34,7 @@ final class RecordedSharedStateTest {
 
     @Test
     void aLeaseWordKeepsItsBits() {
-        assertThat(HexFormat.of().toHexDigits(LeaseWord.word(1, 2))).isEqualTo("0000000100000002");
+        assertThat(HexFormat.of().toHexDigits(WordBits.word(1, 2))).isEqualTo("0000000100000002");
     }
 
     private static void assertRegistration(EndpointAddress address, String text) {

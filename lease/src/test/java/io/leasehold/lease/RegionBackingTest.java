@@ -48,7 +48,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(60)
 final class RegionBackingTest {
     /// Rights that no other region of a node has.
-    private static final int LEASE = AccessRight.mask(Set.of(AccessRight.READ, AccessRight.WRITE));
+    private static final int LEASE = AccessBits.mask(Set.of(AccessRight.READ, AccessRight.WRITE));
     private static final Duration BRIEF = Duration.ofMillis(50);
 
     private final AtomicLong clock = new AtomicLong(1_000_000_000L);
@@ -108,7 +108,7 @@ final class RegionBackingTest {
     /// Moves the clock, and waits until the node has done what is due.
     private void pass(long millis) {
         clock.addAndGet(millis * MILLI);
-        node.tick();
+        PackageAccess.tick(node);
         node.counts();
     }
 

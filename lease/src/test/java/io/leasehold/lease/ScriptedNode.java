@@ -212,7 +212,7 @@ final class ScriptedNode implements AutoCloseable {
         long id = client.nextLease++;
         int word = client.nextWord++;
         long now = SystemClock.NANOS.getAsLong();
-        words.setAtIndex(ValueLayout.JAVA_LONG, word, LeaseWord.word(1, acquire.units()));
+        words.setAtIndex(ValueLayout.JAVA_LONG, word, WordBits.word(1, acquire.units()));
         MemoryRegion region = register(acquire.offset(), acquire.lengthBytes(), acquire.access());
         client.regions.put(id, region);
         Granted granted = new Granted(id, acquire.offset(), acquire.lengthBytes(), region.remoteKey(), client.generation, word, 1,

@@ -73,7 +73,7 @@ class SessionTest {
     /// An access just outside a lease, past all checks of the client.
     private void provokeAccessError(Session which, Lease lease) {
         long outside = which.core().remote(lease.address().offset() + lease.lengthBytes());
-        which.core().operations().atomic(Kind.FETCH_AND_ADD, lease, outside, 1, 0);
+        which.core().operations().atomic(Kind.FETCH_AND_ADD, lease.inChain(), outside, 1, 0);
     }
 
     @Test
