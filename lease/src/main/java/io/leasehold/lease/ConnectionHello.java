@@ -38,7 +38,7 @@ record ConnectionHello(Role role, int index, UUID session) {
 
     byte[] encode() {
         byte[] bytes = new byte[BYTES];
-        new MessageWriter(MemorySegment.ofArray(bytes), 0).u32(MAGIC).u16(VERSION).u8(role.ordinal()).u8(index)
+        new MessageWriter(MemorySegment.ofArray(bytes), 0).u32(MAGIC).u16(VERSION).u8(WireCode.of(role)).u8(index)
                 .u64(session.getMostSignificantBits()).u64(session.getLeastSignificantBits());
         return bytes;
     }
@@ -50,7 +50,7 @@ record ConnectionHello(Role role, int index, UUID session) {
         if (magic != MAGIC || version != VERSION) {
             throw new MalformedMessageException("no connection request of Leasehold, or of a version other than " + VERSION);
         }
-        Role role = reader.oneOf(Role.values());
+        Role role = reader.oneOf(Role.values(), WireCode::of);
         int index = reader.u8();
         UUID session = new UUID(reader.u64(), reader.u64());
         reader.end();

@@ -56,7 +56,7 @@ import java.util.UUID;
 /// ```
 ///
 /// `length` counts header and body, and is what was received. The body holds the fields of the record in their order: `long` as u64,
-/// `int` as u32, `boolean` as u8 (0 or 1), an enum as its ordinal in a u8, a [UUID] as two u64 (the more significant first), text as a
+/// `int` as u32, `boolean` as u8 (0 or 1), an enum as its [WireCode] in a u8, a [UUID] as two u64 (the more significant first), text as a
 /// u16 number of bytes and UTF-8, a list as a u16 number of elements and the elements, a record as its fields.
 ///
 /// | opcode | request | opcode | reply |
@@ -235,7 +235,7 @@ final class ControlCodec {
             case OpenHeap(String name, long bytes, boolean create) ->
                 writer.text(name, NAME_BYTES_MAX).u64(bytes).bool(create);
             case AllocateExtent(long heap, HeapKind kind, long min, long preferred) ->
-                writer.u64(heap).u8(kind.ordinal()).u64(min).u64(preferred);
+                writer.u64(heap).u8(WireCode.of(kind)).u64(min).u64(preferred);
             case Retire(long heap, List<Range> ranges) -> writeRanges(ranges, RANGES_MAX, writer.u64(heap));
             case DestroyHeap(String name) -> writer.text(name, NAME_BYTES_MAX);
             case Unprotect() -> { }
@@ -254,7 +254,7 @@ final class ControlCodec {
     }
 
     private static void writeAcquire(Acquire acquire, MessageWriter writer) {
-        writer.u64(acquire.offset()).u64(acquire.lengthBytes()).u32(acquire.access()).u8(acquire.mode().ordinal())
+        writer.u64(acquire.offset()).u64(acquire.lengthBytes()).u32(acquire.access()).u8(WireCode.of(acquire.mode()))
                 .u64(acquire.unitNanos()).u32(acquire.units()).u64(acquire.maxLifeNanos()).u64(acquire.patienceNanos())
                 .bool(acquire.wholeChunk());
     }
@@ -276,7 +276,7 @@ final class ControlCodec {
         switch (reply) {
             case Welcome welcome -> writer.u64(welcome.nodeEpoch()).u32(welcome.node()).u64(welcome.sessionTermNanos())
                     .u64(welcome.maxTermNanos()).u64(welcome.dataAddress()).u64(welcome.dataBytes()).u64(welcome.wordRowAddress())
-                    .u32(welcome.words()).bool(welcome.unprotectedAllowed()).u8(welcome.backing().ordinal())
+                    .u32(welcome.words()).bool(welcome.unprotectedAllowed()).u8(WireCode.of(welcome.backing()))
                     .u64(welcome.nodeNanos());
             case Keys(int wordKey, int generation, int total, int from, List<LeaseKey> keys) -> {
                 writer.u32(wordKey).u32(generation).u32(total).u32(from).count(keys.size(), KEYS_MAX, "keys");
@@ -297,14 +297,14 @@ final class ControlCodec {
             case Heap(long heap, long root, long bytes, boolean created) ->
                 writer.u64(heap).u64(root).u64(bytes).bool(created);
             case Unprotected(int key) -> writer.u32(key);
-            case Failed(Reason reason, String detail) -> writer.u8(reason.ordinal()).text(detail, DETAIL_BYTES_MAX);
+            case Failed(Reason reason, String detail) -> writer.u8(WireCode.of(reason)).text(detail, DETAIL_BYTES_MAX);
             case Reported(NodeReport report) -> writeReport(report, writer);
             case Identified(long allocation, Named named) -> writeReply(named, writer.u64(allocation));
         }
     }
 
     private static void writeReport(NodeReport report, MessageWriter writer) {
-        writer.u32(report.node()).u64(report.epoch()).u64(report.uptimeNanos()).u8(report.backing().ordinal());
+        writer.u32(report.node()).u64(report.epoch()).u64(report.uptimeNanos()).u8(WireCode.of(report.backing()));
         NodeReport.Memory memory = report.memory();
         writer.u64(memory.totalBytes()).u64(memory.sessionBytes()).u64(memory.namedBytes()).u64(memory.heapBytes())
                 .u64(memory.quarantinedBytes()).u64(memory.freeBytes());
@@ -318,7 +318,7 @@ final class ControlCodec {
     }
 
     private static NodeReport readReport(MessageReader in) throws MalformedMessageException {
-        return new NodeReport(in.u32(), in.u64(), in.u64(), in.oneOf(LeaseBacking.values()),
+        return new NodeReport(in.u32(), in.u64(), in.u64(), in.oneOf(LeaseBacking.values(), WireCode::of),
                 new NodeReport.Memory(in.u64(), in.u64(), in.u64(), in.u64(), in.u64(), in.u64()),
                 new NodeReport.InUse(in.u32(), in.u32(), in.u32(), in.u32(), in.u32(), in.u32()),
                 new NodeReport.Activity(in.u64(), in.u64(), in.u64(), in.u64(), in.u64(), in.u64(), in.u64(), in.u64(), in.u64()));
@@ -345,7 +345,7 @@ final class ControlCodec {
             case Opcode.OPEN_NAMED -> new OpenNamed(in.text(NAME_BYTES_MAX), in.u64(), in.bool());
             case Opcode.FREE_NAMED -> new FreeNamed(in.text(NAME_BYTES_MAX));
             case Opcode.OPEN_HEAP -> new OpenHeap(in.text(NAME_BYTES_MAX), in.u64(), in.bool());
-            case Opcode.ALLOCATE_EXTENT -> new AllocateExtent(in.u64(), in.oneOf(HeapKind.values()), in.u64(), in.u64());
+            case Opcode.ALLOCATE_EXTENT -> new AllocateExtent(in.u64(), in.oneOf(HeapKind.values(), WireCode::of), in.u64(), in.u64());
             case Opcode.RETIRE -> new Retire(in.u64(), readRanges(RANGES_MAX, in));
             case Opcode.DESTROY_HEAP -> new DestroyHeap(in.text(NAME_BYTES_MAX));
             case Opcode.UNPROTECT -> new Unprotect();
@@ -361,7 +361,7 @@ final class ControlCodec {
     }
 
     private static Acquire readAcquire(MessageReader in) throws MalformedMessageException {
-        return new Acquire(in.u64(), in.u64(), in.u32(), in.oneOf(LeaseMode.values()), in.u64(), in.u32(), in.u64(), in.u64(),
+        return new Acquire(in.u64(), in.u64(), in.u32(), in.oneOf(LeaseMode.values(), WireCode::of), in.u64(), in.u32(), in.u64(), in.u64(),
                 in.bool());
     }
 
@@ -382,7 +382,7 @@ final class ControlCodec {
     private static ControlMessage readReply(int opcode, MessageReader in) throws MalformedMessageException {
         return switch (opcode) {
             case Opcode.WELCOME -> new Welcome(in.u64(), in.u32(), in.u64(), in.u64(), in.u64(), in.u64(), in.u64(), in.u32(),
-                    in.bool(), in.oneOf(LeaseBacking.values()), in.u64());
+                    in.bool(), in.oneOf(LeaseBacking.values(), WireCode::of), in.u64());
             case Opcode.KEYS -> {
                 int wordKey = in.u32();
                 int generation = in.u32();
@@ -411,7 +411,7 @@ final class ControlCodec {
             case Opcode.NAMED -> new Named(in.u64(), in.u64(), in.bool());
             case Opcode.HEAP -> new Heap(in.u64(), in.u64(), in.u64(), in.bool());
             case Opcode.UNPROTECTED -> new Unprotected(in.u32());
-            case Opcode.FAILED -> new Failed(in.oneOf(Reason.values()), in.text(DETAIL_BYTES_MAX));
+            case Opcode.FAILED -> new Failed(in.oneOf(Reason.values(), WireCode::of), in.text(DETAIL_BYTES_MAX));
             case Opcode.REPORTED -> new Reported(readReport(in));
             case Opcode.IDENTIFIED -> new Identified(in.u64(), (Named) readReply(Opcode.NAMED, in));
             default -> throw new MalformedMessageException("unknown opcode " + opcode);

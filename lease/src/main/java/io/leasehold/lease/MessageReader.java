@@ -5,6 +5,7 @@ import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 import java.lang.foreign.MemorySegment;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
+import java.util.function.ToIntFunction;
 
 /// A cursor that reads what a [MessageWriter] wrote, and trusts nothing of it.
 final class MessageReader {
@@ -40,14 +41,16 @@ final class MessageReader {
         return value == 1;
     }
 
-    /// One of `constants`, by its ordinal.
-    <E extends Enum<E>> E oneOf(E[] constants) throws MalformedMessageException {
-        int ordinal = u8();
-        if (ordinal >= constants.length) {
-            throw new MalformedMessageException(
-                    constants[0].getDeclaringClass().getSimpleName() + " has no ordinal " + ordinal + ", byte " + (position - 1));
+    /// One of `constants`, by its [WireCode].
+    <E extends Enum<E>> E oneOf(E[] constants, ToIntFunction<E> codeOf) throws MalformedMessageException {
+        int code = u8();
+        for (E constant : constants) {
+            if (codeOf.applyAsInt(constant) == code) {
+                return constant;
+            }
         }
-        return constants[ordinal];
+        throw new MalformedMessageException(
+                constants[0].getDeclaringClass().getSimpleName() + " has no code " + code + ", byte " + (position - 1));
     }
 
     int count(int max, String what) throws MalformedMessageException {
