@@ -46,6 +46,12 @@
       <artifactId>leasehold-testkit</artifactId>
       <scope>test</scope>
     </dependency>
+    <!-- Child JVMs, memcached and the tier of the run. -->
+    <dependency>
+      <groupId>io.leasehold</groupId>
+      <artifactId>leasehold-test-support</artifactId>
+      <scope>test</scope>
+    </dependency>
     <!-- Tests read the meters as Prometheus scrapes them: its registry has naming and failure rules of its own. -->
     <dependency>
       <groupId>io.micrometer</groupId>

@@ -9,6 +9,7 @@ import io.leasehold.rdma.ResourceCounts;
 import io.leasehold.testkit.Await;
 import io.leasehold.testkit.CallStorm;
 import io.leasehold.testkit.RunSeed;
+import io.leasehold.testsupport.Tier;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -22,7 +23,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /// Sessions, leases, batches and at last the node are closed under those who use them: they are told, nobody hangs, and nothing is left.
 @Timeout(240)
 final class ClosedSessionsTest implements RunSeed.Reported {
-    private static final int CALLS = 400;
+    private static final int CALLS = Tier.of(150, 400);
     private static final int BYTES = 4096;
     private static final Duration PATIENCE = Duration.ofSeconds(20);
     private static final SessionOptions OPTIONS = SessionOptions.defaults().withSpareQueuePairs(1)

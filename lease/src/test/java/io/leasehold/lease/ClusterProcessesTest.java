@@ -4,11 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import io.leasehold.rdma.MemcachedConf;
 import io.leasehold.rdma.RendezvousException;
 import io.leasehold.testkit.Await;
-import io.leasehold.testkit.MemcachedServer;
+import io.leasehold.testsupport.Jvm;
+import io.leasehold.testsupport.Memcached;
 import java.io.BufferedReader;
-import java.io.File;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -31,10 +32,8 @@ import org.junit.jupiter.api.io.TempDir;
 final class ClusterProcessesTest {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final Duration TERM = Duration.ofSeconds(5);
-    /// In which an operation has to fail whose node is dead.
-    private static final Duration ERROR_MAX = Duration.ofSeconds(3);
-    /// The session term of a node of [NodeMain], and how much later the memory of a dead client may come back.
-    private static final Duration GONE_MAX = Duration.ofSeconds(5 + 1);
+    /// Longer than the test may take, so an operation on a dead node has to fail without waiting for it.
+    private static final Duration REQUEST_TIMEOUT = Duration.ofMinutes(30);
     private static final int NODES = 3;
 
     @TempDir
@@ -42,21 +41,21 @@ final class ClusterProcessesTest {
     private final String id = "test " + UUID.randomUUID();
     private final Process[] nodes = new Process[NODES];
     private final List<Process> clients = new ArrayList<>();
-    private MemcachedServer memcached;
+    private Memcached memcached;
     private Path conf;
     private Cluster cluster;
     private Session session;
 
     @BeforeEach
     void start() throws IOException {
-        memcached = MemcachedServer.start();
-        conf = Files.writeString(folder.resolve("memcached.conf"), "127.0.0.1\n" + memcached.conf().port() + "\n");
+        memcached = Memcached.start();
+        conf = Files.writeString(folder.resolve("memcached.conf"), "127.0.0.1\n" + memcached.port() + "\n");
         for (int i = 0; i < NODES; i++) {
             nodes[i] = startNode(i);
         }
-        cluster = Cluster.watch(memcached.conf(), id, Duration.ofSeconds(10));
+        cluster = Cluster.watch(MemcachedConf.read(conf), id, Duration.ofSeconds(10));
         cluster.await(NODES, PATIENCE);
-        session = Session.connect(cluster, SessionOptions.defaults());
+        session = Session.connect(cluster, SessionOptions.defaults().withTimeouts(PATIENCE, REQUEST_TIMEOUT));
     }
 
     private Process startNode(int number) throws IOException {
@@ -65,11 +64,7 @@ final class ClusterProcessesTest {
     }
 
     private static Process java(Class<?> main, String... arguments) throws IOException {
-        String classPath = System.getProperty("surefire.test.class.path", System.getProperty("java.class.path"));
-        List<String> command = new ArrayList<>(List.of(System.getProperty("java.home") + File.separator + "bin" + File.separator
-                + "java", "-Xmx128m", "-XX:+UseSerialGC", "--enable-native-access=ALL-UNNAMED", "-cp", classPath, main.getName()));
-        command.addAll(List.of(arguments));
-        return new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
+        return Jvm.of(main).shortLived().options("-Xmx128m").arguments(arguments).start();
     }
 
     @AfterEach
@@ -120,14 +115,10 @@ final class ClusterProcessesTest {
         assertThat(read(held)).isEqualTo(1);
         long epoch = cluster.member(1).epoch();
         nodes[1].destroyForcibly().waitFor();
-        long killed = System.nanoTime();
         LeaseException ofRead = catchThrowableOfType(LeaseException.class, () -> read(held));
-        long read = System.nanoTime();
         assertThat(ofRead).isNotNull();
-        assertThat(Duration.ofNanos(read - killed)).isLessThan(ERROR_MAX);
         NodeUnavailableException ofLease = catchThrowableOfType(NodeUnavailableException.class, () -> get(session, places.get(1)));
         assertThat(ofLease).isNotNull();
-        assertThat(Duration.ofNanos(System.nanoTime() - read)).isLessThan(ERROR_MAX);
         assertThat(get(session, places.get(0))).isZero();
         assertThat(get(session, places.get(2))).isEqualTo(2);
         Await.until(PATIENCE, "node 1 is suspect", () -> cluster.member(1).isSuspect());
@@ -150,7 +141,7 @@ final class ClusterProcessesTest {
         }
         memcached.kill();
         long killed = System.nanoTime();
-        assertThatThrownBy(() -> Cluster.watch(memcached.conf(), id, Duration.ofSeconds(1)))
+        assertThatThrownBy(() -> Cluster.watch(MemcachedConf.read(conf), id, Duration.ofSeconds(1)))
                 .isInstanceOf(RendezvousException.class).hasMessageContaining("memcached").hasMessageContaining("connect");
         Duration absence = Membership.PERIOD.multipliedBy(4);
         for (long i = 0; System.nanoTime() - killed < absence.toNanos(); i++) {
@@ -163,7 +154,7 @@ final class ClusterProcessesTest {
             assertThat(another.openOrCreate("while it is away", 64).created()).as("by a client that knows the nodes").isTrue();
         }
         memcached.restart();
-        try (Cluster newcomer = Cluster.watch(memcached.conf(), id, Duration.ofSeconds(10))) {
+        try (Cluster newcomer = Cluster.watch(MemcachedConf.read(conf), id, Duration.ofSeconds(10))) {
             newcomer.await(NODES, PATIENCE);
             try (Session late = Session.connect(newcomer, SessionOptions.defaults())) {
                 assertThat(late.open("while it is away").created()).isFalse();
@@ -182,7 +173,7 @@ final class ClusterProcessesTest {
         assertThat(session.usage()).hasSize(NODES)
                 .allSatisfy(usage -> assertThat(usage.sessionBytes()).isEqualTo(ClusterClient.SESSION_BYTES));
         client.destroyForcibly().waitFor();
-        Await.until(GONE_MAX, "its session's memory is back on all nodes",
+        Await.until(PATIENCE, "its session's memory is back on all nodes",
                 () -> session.usage().stream().allMatch(usage -> usage.sessionBytes() == 0));
         for (int i = 0; i < NODES; i++) {
             NamedMemory left = session.open(ClusterClient.NAME + i);

@@ -21,6 +21,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -98,6 +99,25 @@ final class ClusterTest {
     }
 
     // ---- membership
+
+    @Test
+    void everyListenerSeesTheNewMembers_whenANodeJoinsOrLeaves() {
+        List<List<ClusterMember>> first = new CopyOnWriteArrayList<>();
+        List<List<ClusterMember>> second = new CopyOnWriteArrayList<>();
+        cluster.onChange(() -> first.add(cluster.members()));
+        cluster.onChange(() -> second.add(cluster.members()));
+
+        start(7);
+        Await.until(PATIENCE, "a listener has seen node 7", () -> !second.isEmpty() && second.getLast().size() == 4);
+        stop(1);
+        Await.until(PATIENCE, "a listener has seen that node 1 is suspect", () -> second.getLast().get(1).isSuspect());
+
+        List<List<ClusterMember>> seen = List.copyOf(second);
+        assertThat(first).containsSequence(seen);
+        for (int i = 1; i < seen.size(); i++) {
+            assertThat(seen.get(i)).as("a listener runs only after a change").isNotEqualTo(seen.get(i - 1));
+        }
+    }
 
     @Test
     void aClientLearnsOfNodesThatJoinAndLeave() {

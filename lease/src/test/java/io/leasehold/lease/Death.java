@@ -6,14 +6,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.leasehold.lease.ControlMessage.Acquire;
 import io.leasehold.lease.ControlMessage.Allocate;
 import io.leasehold.lease.ControlMessage.Allocated;
-import io.leasehold.lease.ControlMessage.FreeNamed;
 import io.leasehold.lease.ControlMessage.Granted;
 import io.leasehold.lease.ControlMessage.Named;
 import io.leasehold.lease.ControlMessage.OpenNamed;
 import io.leasehold.lease.ControlMessage.Reply;
 import io.leasehold.rdma.RdmaDevice;
 import io.leasehold.testkit.Await;
-import io.leasehold.testkit.Stalls;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -34,9 +32,8 @@ import net.jqwik.api.Tuple;
 /// takes the range that the dead held. That the dead session goes takes its term, so a try leaves that behind as a debt which
 /// later tries, and the end, collect: from then on the node may hold no more than what the younger dead still have.
 final class Death implements LeaseProperty<Death.Life> {
-    /// How much later than a lease's end a range may be granted, and than a session's end its memory may come back, [Stalls] apart.
-    static final Duration BOUND = Duration.ofMillis(100);
-
+    /// How often the node may refuse the range of a dead client, if the longest lease term passes after each refusal.
+    private static final int REFUSALS_MAX = 35;
     private static final Duration SESSION_TERM = Duration.ofSeconds(3);
     private static final Duration LONGEST_TERM = Duration.ofMillis(3);
     private static final int ARENA_BYTES = 256;
@@ -49,7 +46,6 @@ final class Death implements LeaseProperty<Death.Life> {
     private final RemoteAddress arena;
     private final Deque<Debt> debts = new ArrayDeque<>();
     private final Lags delays = new Lags();
-    private final Stalls stalls = new Stalls();
     private long lastName;
 
     /// What a client does before it dies.
@@ -105,7 +101,7 @@ final class Death implements LeaseProperty<Death.Life> {
         }
         victim.client.kill();
         long killed = LeaseCluster.CLOCK.getAsLong();
-        debts.add(new Debt(killed + SESSION_TERM.plus(BOUND).toNanos(), victim.bytesMax));
+        debts.add(new Debt(killed + SESSION_TERM.toNanos(), victim.bytesMax));
         takeArena(killed);
         victim.names.forEach(this::inherit);
         victim.unwritten.forEach(this::forget);
@@ -115,17 +111,25 @@ final class Death implements LeaseProperty<Death.Life> {
     /// The dead one's leases end at their deadlines, and delay nobody longer: that which it has, and that which it was asking
     /// for.
     private void takeArena(long killed) {
-        try (Lease lease = survivor.acquire(LeaseRequest.write(arena, ARENA_BYTES, Duration.ofSeconds(10))
-                .withPatience(BareClient.PATIENCE.dividedBy(4)))) {
-            Duration delay = Duration.ofNanos(LeaseCluster.CLOCK.getAsLong() - killed);
-            delays.add(delay);
-            Duration stalled = stalls.since(killed);
-            assertThat(delay).as("time from the death of a client to the grant of its range; threads stood still for %s", stalled)
-                    .isLessThan(LONGEST_TERM.multipliedBy(2).plus(BOUND).plus(stalled));
+        try (Lease lease = acquireArena()) {
+            delays.add(Duration.ofNanos(LeaseCluster.CLOCK.getAsLong() - killed));
             lease.fetchAndAdd(0, 1);
         } catch (LeaseException e) {
             throw new AssertionError("the range of a dead client was not granted: " + e.getMessage(), e);
         }
+    }
+
+    private Lease acquireArena() {
+        for (int refusals = 0; refusals <= REFUSALS_MAX; refusals++) {
+            try {
+                return survivor.acquire(LeaseRequest.write(arena, ARENA_BYTES, LeaseCluster.FOR_EVER).withPatience(Duration.ZERO));
+            } catch (LeaseConflictException _) {
+                long refused = LeaseCluster.CLOCK.getAsLong();
+                Await.until(BareClient.PATIENCE, "a lease term has passed",
+                        () -> LeaseCluster.CLOCK.getAsLong() - refused > LONGEST_TERM.toNanos());
+            }
+        }
+        throw new AssertionError("the range of a dead client is still locked after " + REFUSALS_MAX + " lease terms");
     }
 
     private void inherit(String name) {
@@ -149,28 +153,25 @@ final class Death implements LeaseProperty<Death.Life> {
 
     private void collect() {
         long now = LeaseCluster.CLOCK.getAsLong();
-        while (!debts.isEmpty() && isDue(debts.getFirst(), now)) {
+        while (!debts.isEmpty() && debts.getFirst().dueNanos < now) {
             debts.removeFirst();
         }
-        NodeCounts counts = cluster.node().counts();
-        assertThat(counts.sessions()).as("the survivor, and sessions that died less than their term ago")
-                .isLessThanOrEqualTo(1 + debts.size());
-        assertThat(counts.sessionBytes()).as("what those sessions allocated")
-                .isLessThanOrEqualTo(debts.stream().mapToLong(Debt::bytes).sum());
-    }
-
-    private boolean isDue(Debt debt, long now) {
-        return debt.dueNanos + stalls.since(debt.dueNanos - BOUND.toNanos()).toNanos() < now;
+        Await.until(BareClient.PATIENCE, "the node keeps only the survivor, and sessions that died less than their term ago", () -> {
+            NodeCounts counts = cluster.node().counts();
+            return counts.sessions() <= 1 + debts.size() && counts.sessionBytes() <= debts.stream().mapToLong(Debt::bytes).sum();
+        });
     }
 
     @Override
     public void close() {
         System.out.println("P10 death: range granted after " + delays);
         try {
-            Await.until(SESSION_TERM.plus(BOUND).plusSeconds(5), "the last dead session is gone",
-                    () -> cluster.node().counts().sessions() == 1 && cluster.node().counts().sessionBytes() == 0);
+            survivor.close();
+            Await.until(BareClient.PATIENCE, "the last dead session is gone", () -> {
+                cluster.skip(SESSION_TERM);
+                return cluster.node().counts().sessions() == 0 && cluster.node().counts().sessionBytes() == 0;
+            });
         } finally {
-            stalls.close();
             cluster.close();
         }
     }

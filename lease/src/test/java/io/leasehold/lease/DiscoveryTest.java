@@ -3,9 +3,10 @@ package io.leasehold.lease;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.leasehold.rdma.MemcachedConf;
 import io.leasehold.rdma.Rendezvous;
 import io.leasehold.testkit.Await;
-import io.leasehold.testkit.MemcachedServer;
+import io.leasehold.testsupport.Memcached;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -51,10 +52,10 @@ final class DiscoveryTest {
 
     @Test
     void aSingleAddressWithoutARoleIsAMemcached(@TempDir Path folder) throws IOException {
-        try (MemcachedServer server = MemcachedServer.start(); MemoryNode node = node(0);
-                Rendezvous registry = Rendezvous.memcached(server.conf(), "c", FOREVER);
+        try (Memcached server = Memcached.start(); MemoryNode node = node(0);
+                Rendezvous registry = Rendezvous.memcached(new MemcachedConf(server.host(), server.port()), "c", FOREVER);
                 Membership _ = node.join(registry, Membership.PERIOD)) {
-            Path file = Files.writeString(folder.resolve("conf"), server.conf().toString());
+            Path file = Files.writeString(folder.resolve("conf"), new MemcachedConf(server.host(), server.port()).toString());
             assertReaches(Discovery.read(file).open("c", FOREVER), node);
         }
     }

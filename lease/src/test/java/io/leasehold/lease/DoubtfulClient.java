@@ -35,7 +35,7 @@ final class DoubtfulClient implements AutoCloseable {
         node = new ScriptedNode(options);
         device = MutantDevice.of(RdmaDevice.open(options));
         session = Session.connect(device, node.address(), SessionOptions.defaults()
-                .withTimeouts(Duration.ofSeconds(2), REQUEST_TIMEOUT).withClock(() -> SystemClock.NANOS.getAsLong() + leaps.get()));
+                .withTimeouts(PATIENCE, REQUEST_TIMEOUT).withClock(() -> SystemClock.NANOS.getAsLong() + leaps.get()));
     }
 
     Lease lease(Duration term) {

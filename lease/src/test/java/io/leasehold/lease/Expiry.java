@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.lease.ControlMessage.Granted;
 import io.leasehold.rdma.WorkCompletionStatus;
-import io.leasehold.testkit.Stalls;
 import java.time.Duration;
 import java.util.Set;
 import net.jqwik.api.Arbitraries;
@@ -18,20 +17,20 @@ import net.jqwik.api.Combinators;
 /// bound.
 ///
 /// A bare client accesses until it is refused; test and node share one clock. The bound is not a promise of the library, which
-/// runs where the operating system lets it: on top of it comes what threads were kept from running meanwhile ([Stalls]). What was
-/// measured is printed at the end.
+/// runs where the operating system lets it: so once the bound has passed, the test waits until the node has run. The
+/// measured lag is printed at the end.
 final class Expiry implements LeaseProperty<Expiry.Life> {
     /// How late a refusal may be.
     static final Duration BOUND = Duration.ofMillis(50);
 
     private static final int BYTES = 64;
-    private static final Duration GIVE_UP = Duration.ofSeconds(2);
+    /// Enough turns of the control loop to find that a lease was extended, and then to end it.
+    private static final int TURNS = 4;
 
     private final LeaseCluster cluster;
     private final BareClient client;
     private final long arena;
     private final Lags lags = new Lags();
-    private final Stalls stalls = new Stalls();
 
     /// A lease to outlive.
     ///
@@ -68,6 +67,10 @@ final class Expiry implements LeaseProperty<Expiry.Life> {
         long address = client.address(arena);
         long lastPosted = deadline;
         while (true) {
+            boolean overdue = LeaseCluster.CLOCK.getAsLong() - deadline > BOUND.toNanos();
+            if (overdue) {
+                awaitTurns();
+            }
             long posted = LeaseCluster.CLOCK.getAsLong();
             WorkCompletionStatus status = client.access(life.verb, address, client.key(lease), Long.BYTES, 0, 0);
             long completed = LeaseCluster.CLOCK.getAsLong();
@@ -77,15 +80,19 @@ final class Expiry implements LeaseProperty<Expiry.Life> {
                 break;
             }
             lastPosted = posted;
-            assertThat(Duration.ofNanos(posted - deadline)).as("not refused though the deadline has long passed")
-                    .isLessThan(GIVE_UP);
+            assertThat(overdue).as("not refused though the deadline has long passed").isFalse();
         }
         client.recover();
         Duration lag = Duration.ofNanos(Math.max(0, lastPosted - deadline));
         lags.add(lag);
-        Duration stalled = stalls.since(deadline);
-        assertThat(lag).as("an access was posted so long after the deadline and not refused; threads stood still for %s", stalled)
-                .isLessThan(BOUND.plus(stalled));
+    }
+
+    /// The control loop serves a request within a turn and computes the counts between turns, so each pair takes a turn.
+    private void awaitTurns() {
+        for (int turn = 0; turn < TURNS; turn++) {
+            client.openNamed("arena", BYTES);
+            cluster.node().counts();
+        }
     }
 
     private boolean extend(Granted lease, int units) {
@@ -98,7 +105,6 @@ final class Expiry implements LeaseProperty<Expiry.Life> {
     @Override
     public void close() {
         System.out.println("P2 expiry: refused after the deadline by " + lags);
-        stalls.close();
         cluster.close();
     }
 }

@@ -26,21 +26,23 @@ class ExtensionRaceTest {
 
     @Test
     void extensionInDoubtThatWasNotCarriedOutIsMadeAgain() {
+        long start = System.nanoTime();
         Lease lease = client.lease(Duration.ofSeconds(5));
         long before = client.word();
         client.doubt(WorkCompletionOpcode.COMP_SWAP, 1, () -> client.setWord(before));
         lease.extend(Duration.ofSeconds(10));
         assertThat(client.granted(lease)).isEqualTo(Duration.ofSeconds(15));
-        assertThat(lease.remaining()).isBetween(Duration.ofSeconds(10), Duration.ofSeconds(15));
+        assertThat(lease.remaining()).isBetween(Duration.ofSeconds(10).minusNanos(System.nanoTime() - start), Duration.ofSeconds(15));
     }
 
     @Test
     void extensionInDoubtThatWasCarriedOutIsMadeOnce() {
+        long start = System.nanoTime();
         Lease lease = client.lease(Duration.ofSeconds(5));
         client.doubt(WorkCompletionOpcode.COMP_SWAP, 1, () -> { });
         lease.extend(Duration.ofSeconds(10));
         assertThat(client.granted(lease)).isEqualTo(Duration.ofSeconds(15));
-        assertThat(lease.remaining()).isBetween(Duration.ofSeconds(10), Duration.ofSeconds(15));
+        assertThat(lease.remaining()).isBetween(Duration.ofSeconds(10).minusNanos(System.nanoTime() - start), Duration.ofSeconds(15));
     }
 
     @Test

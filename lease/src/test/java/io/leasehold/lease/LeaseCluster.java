@@ -8,6 +8,7 @@ import java.util.Deque;
 import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
 /// A memory node, a device for its clients, and the clients that a property makes of it: shared by all tries of a property.
@@ -23,6 +24,7 @@ final class LeaseCluster implements AutoCloseable {
     private static final int CLIENT_SCRATCH_BYTES = 1 << 18;
     private static final Duration LONGEST_TERM = Duration.ofHours(1);
 
+    private final AtomicLong skippedNanos = new AtomicLong();
     private final Setting setting;
     private final RdmaDevice nodeDevice;
     private final RdmaDevice clientDevice;
@@ -33,8 +35,9 @@ final class LeaseCluster implements AutoCloseable {
 
     private LeaseCluster(Setting setting) {
         this.setting = setting;
+        LongSupplier nodeClock = setting.nodeClock().apply(CLOCK);
         NodeOptions usual = NodeOptions.ofMemory(MEMORY_BYTES).withTerms(LONGEST_TERM, LONGEST_TERM)
-                .withClock(setting.nodeClock().apply(CLOCK));
+                .withClock(() -> nodeClock.getAsLong() + skippedNanos.get());
         NodeOptions options = setting.node().apply(usual.withDevice(setting.fabric().on(usual.device())));
         nodeDevice = setting.nodeDevice().apply(RdmaDevice.open(options.device()));
         clientDevice = openClientDevice();
@@ -48,6 +51,12 @@ final class LeaseCluster implements AutoCloseable {
     /// The node.
     MemoryNode node() {
         return node;
+    }
+
+    /// Advances the node's clock. Clients' clocks do not follow, so no live session may be connected.
+    void skip(Duration time) {
+        skippedNanos.addAndGet(time.toNanos());
+        PackageAccess.tick(node);
     }
 
     /// What the node's device holds.

@@ -3,6 +3,7 @@ package io.leasehold.lease;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.lease.WorkChain.Kind;
+import io.leasehold.testkit.RunSeed;
 import io.leasehold.testkit.history.History;
 import io.leasehold.testkit.history.Linearizability;
 import io.leasehold.testkit.history.Operation;
@@ -29,7 +30,7 @@ final class LeaseHistoriesTest {
     private static final int BYTES = 64;
     private static final Duration TERM = Duration.ofMillis(2);
     private static final Duration PATIENCE = Duration.ofSeconds(20);
-    private static final long SEED = Long.getLong("leasehold.seed", System.nanoTime());
+    private static final long SEED = RunSeed.value();
 
     private final MemoryNode node = MemoryNode.start(NodeOptions.ofMemory(1 << 20).withLimits(CLIENTS, CLIENTS * WORDS, WORDS));
     private final List<Session> sessions = new ArrayList<>();

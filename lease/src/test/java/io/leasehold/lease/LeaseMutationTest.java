@@ -28,6 +28,7 @@ import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.RdmaDevice;
 import io.leasehold.testkit.MutantDevice;
 import io.leasehold.testkit.Mutation;
+import io.leasehold.testsupport.Tier;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -49,7 +50,7 @@ import org.junit.jupiter.api.Test;
 /// nothing is wrong, on the same device that only could lie, the same tries pass.
 final class LeaseMutationTest {
     private static final int TRIES_MAX = 300;
-    private static final int HEALTHY_TRIES = 20;
+    private static final int HEALTHY_TRIES = Tier.of(5, 20);
     private static final long SEED = 1_234_567;
 
     // ---- P1
@@ -85,7 +86,7 @@ final class LeaseMutationTest {
     @Test
     void p02_expiry_bitesWhereTheNodesClockIsSlow() {
         bites(Expiry::new, new Expiry.Lives().get(), Setting.on(LOCAL).withNodeClock(clock -> at(0.01, clock)),
-                "so long after the deadline");
+                "though the deadline has long passed");
     }
 
     @Test
@@ -188,17 +189,20 @@ final class LeaseMutationTest {
 
     @Test
     void p09_noLeak_bitesWhereWindowsAreNotFreed() {
-        bites(LeaseMutationTest::noLeak, new NoLeak.Lives().get(), new Lie(LEAK_WINDOWS), "the node's counts");
+        noLeakBites(new Lie(LEAK_WINDOWS), "the node's counts");
     }
 
     @Test
     void p09_noLeak_bitesWhereWindowsStayBound() {
         // It shows in the counts, or in the failure of the next bind, whichever is first.
-        bites(LeaseMutationTest::noLeak, new NoLeak.Lives().get(), new Lie(SKIP_INVALIDATION), "the node");
+        noLeakBites(new Lie(SKIP_INVALIDATION), "the node");
     }
 
-    private static NoLeak noLeak(Setting setting) {
-        return new NoLeak(setting, Duration.ofSeconds(5));
+    /// Only the run with the fault waits for its whole timeout, so only that one gets a short timeout.
+    private static void noLeakBites(Lie lie, String says) {
+        Duration timeout = Duration.ofSeconds(Tier.of(1, 5));
+        fails(setting -> new NoLeak(setting, timeout), new NoLeak.Lives().get(), lie.told(), lie::heal, says);
+        holds(NoLeak::new, new NoLeak.Lives().get(), lie.notTold());
     }
 
     // ---- P10
@@ -206,7 +210,7 @@ final class LeaseMutationTest {
     @Test
     void p10_death_bitesWhereTheNodeDoesNotNotice() {
         bites(Death::new, new Death.Lives().get(), Setting.on(LOCAL).withNodeClock(clock -> at(0.005, clock)),
-                "time from the death of a client");
+                "is still locked");
     }
 
     // ---- P11
@@ -272,7 +276,7 @@ final class LeaseMutationTest {
 
     @Test
     void p09_noLeak_bitesWhereRegionsOutliveTheirLeases() {
-        bites(LeaseMutationTest::noLeak, new NoLeak.Lives().get(), new Lie(KEEP_REGIONS).aboutRegions(), "the node");
+        noLeakBites(new Lie(KEEP_REGIONS).aboutRegions(), "the node");
     }
 
     @Test

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.leasehold.rdma.RdmaDevice;
 import io.leasehold.rdma.ResourceCounts;
 import io.leasehold.testkit.Await;
+import io.leasehold.testsupport.Tier;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -59,8 +60,8 @@ final class NoLeak implements LeaseProperty<List<NoLeak.Life>> {
         public Arbitrary<List<Life>> get() {
             Arbitrary<Act> acts = Combinators.combine(Arbitraries.of(Deed.class), Arbitraries.integers().between(0, 100))
                     .as(Act::new);
-            // To notice a death takes the node the session's term: rare, so that a thousand tries are done in time.
-            Arbitrary<Boolean> killed = Arbitraries.frequency(Tuple.of(199, false), Tuple.of(1, true)).withoutEdgeCases();
+            // Deaths are slow and therefore rare, but the few tries of the quick tier must have some too.
+            Arbitrary<Boolean> killed = Arbitraries.frequency(Tuple.of(Tier.of(19, 199), false), Tuple.of(1, true)).withoutEdgeCases();
             return Combinators.combine(acts.list().ofMaxSize(15), killed).as(Life::new).list().ofMinSize(1).ofMaxSize(2);
         }
     }
@@ -84,6 +85,9 @@ final class NoLeak implements LeaseProperty<List<NoLeak.Life>> {
             freeNames();
         } catch (NodeUnavailableException e) {
             throw new AssertionError("the node does not serve any more: " + e.getMessage(), e);
+        }
+        if (lives.stream().anyMatch(Life::killed)) {
+            cluster.skip(SESSION_TERM);
         }
         if (!Await.holdsWithin(patience, this::everythingIsBack)) {
             assertThat(comparable(cluster.node().counts())).as("the node's counts after all sessions have ended")

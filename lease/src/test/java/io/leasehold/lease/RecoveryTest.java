@@ -69,7 +69,7 @@ final class RecoveryTest {
 
     private static boolean await(CountDownLatch latch) {
         try {
-            return latch.await(2, TimeUnit.SECONDS);
+            return latch.await(PATIENCE.toSeconds(), TimeUnit.SECONDS);
         } catch (InterruptedException e) {
             return false;
         }

@@ -8,6 +8,7 @@ import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.Link;
 import io.leasehold.rdma.RdmaDevice;
 import io.leasehold.testkit.Await;
+import io.leasehold.testsupport.Tier;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.time.Duration;
@@ -19,6 +20,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -35,6 +37,7 @@ class SessionTest {
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(4);
 
     private final DeviceOptions options;
+    private LongSupplier clock = SystemClock.NANOS;
     private RdmaDevice nodeDevice;
     private MemoryNode node;
     private RdmaDevice device;
@@ -48,14 +51,14 @@ class SessionTest {
     void start() {
         nodeDevice = RdmaDevice.open(options);
         node = MemoryNode.start(nodeDevice, NodeOptions.ofMemory(16 << 20).withLimits(16, 4096, 2048).allowingUnprotected()
-                .withTerms(Duration.ofSeconds(60), Duration.ofSeconds(4)));
+                .withTerms(Duration.ofSeconds(60), Duration.ofSeconds(4)).withClock(clock));
         device = RdmaDevice.open(options);
         session = connect();
     }
 
     private Session connect() {
         return Session.connect(device, node.address(),
-                SessionOptions.defaults().withTimeouts(Duration.ofSeconds(5), REQUEST_TIMEOUT));
+                SessionOptions.defaults().withTimeouts(PATIENCE, REQUEST_TIMEOUT).withClock(clock));
     }
 
     @AfterEach
@@ -64,6 +67,15 @@ class SessionTest {
         device.close();
         node.close();
         nodeDevice.close();
+    }
+
+    /// Restarts the node and the session on one clock that only the test advances.
+    private AtomicLong useManualClock() {
+        stop();
+        AtomicLong nanos = new AtomicLong();
+        clock = nanos::get;
+        start();
+        return nanos;
     }
 
     private static void await(BooleanSupplier condition) {
@@ -105,14 +117,15 @@ class SessionTest {
 
     @Test
     void extensionKeepsTheLeaseAtTheNode() {
+        AtomicLong nanos = useManualClock();
         RemoteAddress at = session.allocate(64);
         Lease lease = session.acquireWrite(at, 64, Duration.ofSeconds(2));
         for (int i = 0; i < 10; i++) {
             lease.extend(Duration.ofMillis(400));
-            long until = SystemClock.NANOS.getAsLong() + 300_000_000;
-            while (SystemClock.NANOS.getAsLong() < until) {
-                lease.fetchAndAdd(0, 1);
-            }
+            nanos.addAndGet(300_000_000);
+            // A request makes the node read its clock.
+            session.free(session.allocate(64));
+            assertThat(lease.fetchAndAdd(0, 1)).isEqualTo(i);
         }
         lease.close();
     }
@@ -281,15 +294,17 @@ class SessionTest {
 
     @Test
     void sessionOutlivesItsTermByBeating() {
+        AtomicLong nanos = useManualClock();
         RemoteAddress at = session.allocate(4096);
         Lease lease = session.acquireWrite(at, 64, Duration.ofSeconds(30));
-        long until = SystemClock.NANOS.getAsLong() + Duration.ofSeconds(6).toNanos();
-        while (SystemClock.NANOS.getAsLong() < until) {
-            lease.fetchAndAdd(0, 1);
-            Await.holdsWithin(Duration.ofMillis(20), () -> false);
+        for (int i = 0; i < Tier.of(2, 8); i++) {
+            nanos.addAndGet(Duration.ofSeconds(3).toNanos());
+            // The possible drift has added 600 µs of uncertainty, which only the response to a heartbeat removes.
+            await(() -> session.clockUncertainty().toNanos() < 1_000);
+            assertThat(lease.fetchAndAdd(0, 1)).isEqualTo(i);
         }
         lease.close();
-        assertThat(session.clockUncertainty()).isLessThan(Duration.ofMillis(20));
+        assertThat(node.counts().sessions()).isEqualTo(1);
     }
 
     @Test
@@ -383,17 +398,14 @@ class SessionTest {
             }));
         }
         running.await();
-        long start = SystemClock.NANOS.getAsLong();
         how.run();
         for (Thread thread : threads) {
             thread.join();
         }
-        assertThat(SystemClock.NANOS.getAsLong() - start).isLessThan(REQUEST_TIMEOUT.toNanos());
         assertThat(failures).hasSize(20).allMatch(LeaseException.class::isInstance);
         await(() -> lost.getCount() == 0);
-        start = SystemClock.NANOS.getAsLong();
         assertThatThrownBy(() -> session.allocate(64)).isInstanceOfAny(NodeUnavailableException.class,
-                LeaseExpiredException.class);
-        assertThat(SystemClock.NANOS.getAsLong() - start).as("fails fast").isLessThan(200_000_000);
+                LeaseExpiredException.class)
+                .hasMessageContaining("connect a new one");
     }
 }

@@ -9,8 +9,9 @@ import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.Link;
 import io.leasehold.testkit.Await;
 import io.leasehold.testkit.Signal;
+import io.leasehold.testsupport.Jvm;
+import io.leasehold.testsupport.Tier;
 import java.io.BufferedReader;
-import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 final class SignsOfLifeTest {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
-    private static final int BEATS = 5;
+    private static final int BEATS = Tier.of(2, 5);
 
     @TempDir
     private Path directory;
@@ -118,11 +119,12 @@ final class SignsOfLifeTest {
             List<RemoteAddress> memory = sessions.stream().map(session -> session.allocate(64)).toList();
             Signal.STOP.sendTo(process.pid());
             long stopped = System.nanoTime();
-            long suspension = Node.TERM.multipliedBy(2).toNanos();
+            long suspension = Node.TERM.plus(Tier.of(Duration.ofMillis(500), Node.TERM)).toNanos();
             Await.until(PATIENCE, "the time has passed", () -> System.nanoTime() - stopped > suspension);
             Signal.CONT.sendTo(process.pid());
             for (int i = 0; i < sessions.size(); i++) {
                 sessions.get(i).free(memory.get(i));
+                sessions.get(i).close();
             }
         } finally {
             process.destroyForcibly();
@@ -171,11 +173,6 @@ final class SignsOfLifeTest {
     }
 
     private static Process java(Class<?> main, String... options) throws IOException {
-        String classPath = System.getProperty("surefire.test.class.path", System.getProperty("java.class.path"));
-        List<String> command = new ArrayList<>(List.of(System.getProperty("java.home") + File.separator + "bin" + File.separator
-                + "java", "-Xmx128m", "-XX:+UseSerialGC", "--enable-native-access=ALL-UNNAMED", "-cp", classPath));
-        command.addAll(List.of(options));
-        command.add(main.getName());
-        return new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
+        return Jvm.of(main).shortLived().options("-Xmx128m").options(options).start();
     }
 }
