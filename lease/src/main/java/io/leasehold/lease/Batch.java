@@ -1,7 +1,11 @@
 package io.leasehold.lease;
 
-import io.leasehold.lease.WorkChain.Fault;
-import io.leasehold.lease.WorkChain.Kind;
+import io.leasehold.lease.internal.client.data.BatchScratch;
+import io.leasehold.lease.internal.client.data.ChainWaiter;
+import io.leasehold.lease.internal.client.data.WorkChain;
+import io.leasehold.lease.internal.client.data.WorkChain.Fault;
+import io.leasehold.lease.internal.client.data.WorkChain.Kind;
+import io.leasehold.lease.internal.time.SystemClock;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.lang.invoke.MethodHandles;

@@ -1,5 +1,7 @@
 package io.leasehold.lease;
 
+import io.leasehold.lease.internal.protocol.ControlCodec;
+import io.leasehold.lease.internal.time.SystemClock;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;

@@ -1,5 +1,8 @@
 package io.leasehold.lease;
 
+import io.leasehold.lease.internal.membership.Registration;
+import io.leasehold.lease.internal.membership.Sightings;
+import io.leasehold.lease.internal.time.SystemClock;
 import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.MemcachedConf;
 import io.leasehold.rdma.Rendezvous;

@@ -1,5 +1,6 @@
 package io.leasehold.lease;
 
+import io.leasehold.lease.internal.time.SystemClock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiConsumer;

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param name its name at the node
 /// @param epoch the run of the node that allocated it
-/// @param id unique in that run; 0 for named memory at a node without [Feature#IDENTITY]
+/// @param id unique in that run; 0 for named memory at a node without `Feature.IDENTITY`
 /// @param extent all of the named memory, or the root of the heap
 record Identity(AccessPolicy.Kind kind, String name, long epoch, long id, Extent extent) {
     /// The components of the public record are fixed, so its identity is kept beside it. Weak keys are compared by reference, which

@@ -1,8 +1,14 @@
 package io.leasehold.lease;
 
-import io.leasehold.lease.ControlMessage.Granted;
 import io.leasehold.lease.LeaseEnding.Loss;
-import io.leasehold.lease.WorkChain.Kind;
+import io.leasehold.lease.internal.client.control.ClusterClock;
+import io.leasehold.lease.internal.client.control.SessionTimer;
+import io.leasehold.lease.internal.client.data.ChainLease;
+import io.leasehold.lease.internal.client.data.SingleOperations;
+import io.leasehold.lease.internal.client.data.WorkChain.Kind;
+import io.leasehold.lease.internal.protocol.AccessBits;
+import io.leasehold.lease.internal.protocol.ControlMessage.Granted;
+import io.leasehold.lease.internal.time.SystemClock;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;

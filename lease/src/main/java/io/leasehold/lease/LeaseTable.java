@@ -1,8 +1,8 @@
 package io.leasehold.lease;
 
-import io.leasehold.lease.ControlMessage.Granted;
-import io.leasehold.lease.ControlMessage.LeaseKey;
 import io.leasehold.lease.LeaseEnding.Loss;
+import io.leasehold.lease.internal.protocol.ControlMessage.Granted;
+import io.leasehold.lease.internal.protocol.ControlMessage.LeaseKey;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;

@@ -1,11 +1,12 @@
 package io.leasehold.lease;
 
-import static io.leasehold.lease.WordBits.eraOf;
-import static io.leasehold.lease.WordBits.unitsOf;
-import static io.leasehold.lease.WordBits.word;
+import static io.leasehold.lease.internal.protocol.WordBits.eraOf;
+import static io.leasehold.lease.internal.protocol.WordBits.unitsOf;
+import static io.leasehold.lease.internal.protocol.WordBits.word;
 
-import io.leasehold.lease.ControlMessage.Granted;
-import io.leasehold.lease.WorkChain.Kind;
+import io.leasehold.lease.internal.client.data.WorkChain.Kind;
+import io.leasehold.lease.internal.protocol.ControlMessage.Granted;
+import io.leasehold.lease.internal.time.SystemClock;
 import java.util.function.BooleanSupplier;
 
 /// A lease's word at the node, as its holder knows it, and the deadline it stands for.

@@ -1,5 +1,7 @@
 package io.leasehold.lease;
 
+import io.leasehold.lease.internal.membership.Registration;
+import io.leasehold.lease.internal.time.SystemClock;
 import io.leasehold.rdma.Rendezvous;
 import io.leasehold.rdma.RendezvousException;
 import java.nio.charset.StandardCharsets;

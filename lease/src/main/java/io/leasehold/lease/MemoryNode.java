@@ -1,5 +1,10 @@
 package io.leasehold.lease;
 
+import io.leasehold.lease.internal.membership.Registration;
+import io.leasehold.lease.internal.node.NodeControl;
+import io.leasehold.lease.internal.node.fabric.NodeFabric;
+import io.leasehold.lease.internal.node.grant.ControlConnection;
+import io.leasehold.lease.internal.node.grant.LeaseRegister;
 import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.RdmaDevice;
 import io.leasehold.rdma.Rendezvous;

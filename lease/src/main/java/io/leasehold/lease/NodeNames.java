@@ -1,22 +1,22 @@
 package io.leasehold.lease;
 
-import io.leasehold.lease.ControlMessage.DestroyHeap;
-import io.leasehold.lease.ControlMessage.DestroyHeapById;
-import io.leasehold.lease.ControlMessage.Done;
-import io.leasehold.lease.ControlMessage.Heap;
-import io.leasehold.lease.ControlMessage.Identified;
-import io.leasehold.lease.ControlMessage.Identify;
-import io.leasehold.lease.ControlMessage.Named;
-import io.leasehold.lease.ControlMessage.OpenHeap;
-import io.leasehold.lease.ControlMessage.OpenNamed;
-import io.leasehold.lease.ControlMessage.RenameNamed;
-import io.leasehold.lease.ControlMessage.ReplaceNamed;
+import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeap;
+import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeapById;
+import io.leasehold.lease.internal.protocol.ControlMessage.Done;
+import io.leasehold.lease.internal.protocol.ControlMessage.Heap;
+import io.leasehold.lease.internal.protocol.ControlMessage.Identified;
+import io.leasehold.lease.internal.protocol.ControlMessage.Identify;
+import io.leasehold.lease.internal.protocol.ControlMessage.Named;
+import io.leasehold.lease.internal.protocol.ControlMessage.OpenHeap;
+import io.leasehold.lease.internal.protocol.ControlMessage.OpenNamed;
+import io.leasehold.lease.internal.protocol.ControlMessage.RenameNamed;
+import io.leasehold.lease.internal.protocol.ControlMessage.ReplaceNamed;
 import java.util.List;
 import java.util.OptionalLong;
 
 /// Opens, leases and frees the heaps and named memory of one node, each by its [Identity]. Thread-safe.
 ///
-/// A node without [Feature#IDENTITY] grants whatever lies at an address. There the client looks the name up again after each grant, before
+/// A node without `Feature.IDENTITY` grants whatever lies at an address. There the client looks the name up again after each grant, before
 /// it uses the lease: if the name still means the same allocation, that existed throughout.
 final class NodeNames {
     private final SessionCore core;

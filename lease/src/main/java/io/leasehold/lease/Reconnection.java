@@ -1,7 +1,10 @@
 package io.leasehold.lease;
 
-import io.leasehold.lease.ControlMessage.Welcome;
-import io.leasehold.lease.SessionState.End;
+import io.leasehold.lease.internal.client.control.ControlChannel;
+import io.leasehold.lease.internal.client.control.SessionState;
+import io.leasehold.lease.internal.client.control.SessionState.End;
+import io.leasehold.lease.internal.protocol.ControlMessage.Welcome;
+import io.leasehold.lease.internal.time.SystemClock;
 import io.leasehold.rdma.RdmaException;
 import java.net.ConnectException;
 import java.util.concurrent.TimeUnit;

@@ -1,11 +1,21 @@
 package io.leasehold.lease;
 
-import io.leasehold.lease.ControlMessage.Activate;
-import io.leasehold.lease.ControlMessage.Keys;
-import io.leasehold.lease.ControlMessage.LeaseKey;
-import io.leasehold.lease.ControlMessage.MoreKeys;
-import io.leasehold.lease.ControlMessage.Reply;
-import io.leasehold.lease.ControlMessage.Request;
+import io.leasehold.lease.internal.client.control.Connector;
+import io.leasehold.lease.internal.client.control.ControlChannel;
+import io.leasehold.lease.internal.client.control.SessionState;
+import io.leasehold.lease.internal.client.control.SessionTimer;
+import io.leasehold.lease.internal.client.data.ChainPath;
+import io.leasehold.lease.internal.client.data.DataPair;
+import io.leasehold.lease.internal.client.data.SparePairs;
+import io.leasehold.lease.internal.client.data.WorkChain;
+import io.leasehold.lease.internal.node.grant.LeaseEvents;
+import io.leasehold.lease.internal.protocol.ControlMessage.Activate;
+import io.leasehold.lease.internal.protocol.ControlMessage.Keys;
+import io.leasehold.lease.internal.protocol.ControlMessage.LeaseKey;
+import io.leasehold.lease.internal.protocol.ControlMessage.MoreKeys;
+import io.leasehold.lease.internal.protocol.ControlMessage.Reply;
+import io.leasehold.lease.internal.protocol.ControlMessage.Request;
+import io.leasehold.lease.internal.time.SystemClock;
 import io.leasehold.rdma.QueuePairState;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -1,11 +1,13 @@
 package io.leasehold.lease;
 
-import io.leasehold.lease.ControlMessage.AllocateExtent;
-import io.leasehold.lease.ControlMessage.Allocated;
-import io.leasehold.lease.ControlMessage.Done;
-import io.leasehold.lease.ControlMessage.Failed;
-import io.leasehold.lease.ControlMessage.Range;
-import io.leasehold.lease.ControlMessage.Retire;
+import io.leasehold.lease.internal.client.control.ControlCall;
+import io.leasehold.lease.internal.protocol.ControlCodec;
+import io.leasehold.lease.internal.protocol.ControlMessage.AllocateExtent;
+import io.leasehold.lease.internal.protocol.ControlMessage.Allocated;
+import io.leasehold.lease.internal.protocol.ControlMessage.Done;
+import io.leasehold.lease.internal.protocol.ControlMessage.Failed;
+import io.leasehold.lease.internal.protocol.ControlMessage.Range;
+import io.leasehold.lease.internal.protocol.ControlMessage.Retire;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,6 +1,7 @@
 package io.leasehold.lease;
 
 import io.leasehold.lease.LeaseEnding.Loss;
+import io.leasehold.lease.internal.client.control.SessionTimer;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -1,15 +1,15 @@
 package io.leasehold.lease;
 
-import io.leasehold.lease.ControlMessage.Allocate;
-import io.leasehold.lease.ControlMessage.Allocated;
-import io.leasehold.lease.ControlMessage.DestroyHeap;
-import io.leasehold.lease.ControlMessage.Done;
-import io.leasehold.lease.ControlMessage.Free;
-import io.leasehold.lease.ControlMessage.FreeNamed;
-import io.leasehold.lease.ControlMessage.Report;
-import io.leasehold.lease.ControlMessage.Reported;
-import io.leasehold.lease.ControlMessage.Unprotect;
-import io.leasehold.lease.ControlMessage.Unprotected;
+import io.leasehold.lease.internal.protocol.ControlMessage.Allocate;
+import io.leasehold.lease.internal.protocol.ControlMessage.Allocated;
+import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeap;
+import io.leasehold.lease.internal.protocol.ControlMessage.Done;
+import io.leasehold.lease.internal.protocol.ControlMessage.Free;
+import io.leasehold.lease.internal.protocol.ControlMessage.FreeNamed;
+import io.leasehold.lease.internal.protocol.ControlMessage.Report;
+import io.leasehold.lease.internal.protocol.ControlMessage.Reported;
+import io.leasehold.lease.internal.protocol.ControlMessage.Unprotect;
+import io.leasehold.lease.internal.protocol.ControlMessage.Unprotected;
 import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.RdmaDevice;
 import java.security.SecureRandom;

@@ -1,5 +1,6 @@
 package io.leasehold.lease;
 
+import io.leasehold.lease.internal.time.SystemClock;
 import io.leasehold.rdma.DeviceOptions;
 import java.time.Duration;
 import java.util.function.LongSupplier;

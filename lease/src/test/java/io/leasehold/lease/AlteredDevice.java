@@ -14,18 +14,18 @@ import java.util.Set;
 import java.util.function.UnaryOperator;
 
 /// Devices that are like another but for one thing.
-final class AlteredDevice {
+public final class AlteredDevice {
     private AlteredDevice() {
     }
 
     /// How a region is registered in a domain of another device.
     @FunctionalInterface
-    interface Registering {
+    public interface Registering {
         MemoryRegion register(ProtectionDomain domain, MemorySegment memory, Set<AccessFlag> access);
     }
 
     /// `device`, which says that it has windows of these types only.
-    static RdmaDevice withWindows(RdmaDevice device, Set<MemoryWindowType> types) {
+    public static RdmaDevice withWindows(RdmaDevice device, Set<MemoryWindowType> types) {
         return withAttributes(device, all -> new DeviceAttributes(all.provider(), all.name(), types, all.windowBoundsEnforced(),
                 all.maxQueuePairs(), all.maxCompletionQueues(), all.maxCompletionEntries(), all.maxRegions(), all.maxWindows(),
                 all.maxWorkRequests(), all.maxReadAtomic(), all.maxInlineBytes(), all.maxMessageBytes(),
@@ -33,7 +33,7 @@ final class AlteredDevice {
     }
 
     /// `device`, which says that its windows cover so many bytes at most.
-    static RdmaDevice withLongestWindow(RdmaDevice device, long bytes) {
+    public static RdmaDevice withLongestWindow(RdmaDevice device, long bytes) {
         return withAttributes(device, all -> new DeviceAttributes(all.provider(), all.name(), all.windowTypes(),
                 all.windowBoundsEnforced(), all.maxQueuePairs(), all.maxCompletionQueues(), all.maxCompletionEntries(),
                 all.maxRegions(), all.maxWindows(), all.maxWorkRequests(), all.maxReadAtomic(), all.maxInlineBytes(),
@@ -41,14 +41,14 @@ final class AlteredDevice {
     }
 
     /// `device`, which says of itself what `change` makes of the truth.
-    static RdmaDevice withAttributes(RdmaDevice device, UnaryOperator<DeviceAttributes> change) {
+    public static RdmaDevice withAttributes(RdmaDevice device, UnaryOperator<DeviceAttributes> change) {
         DeviceAttributes changed = change.apply(device.attributes());
         return proxy(RdmaDevice.class, (method, arguments) -> method.getName().equals("attributes") ? changed
                 : invoke(device, method, arguments));
     }
 
     /// `device`, whose domains register regions in another way.
-    static RdmaDevice withRegistering(RdmaDevice device, Registering registering) {
+    public static RdmaDevice withRegistering(RdmaDevice device, Registering registering) {
         return proxy(RdmaDevice.class, (method, arguments) -> {
             Object result = invoke(device, method, arguments);
             return result instanceof ProtectionDomain domain ? domain(domain, registering) : result;
@@ -63,7 +63,7 @@ final class AlteredDevice {
     }
 
     /// `region`, whose closing and whose key are other ones.
-    static MemoryRegion region(MemoryRegion region, int remoteKey, Runnable close) {
+    public static MemoryRegion region(MemoryRegion region, int remoteKey, Runnable close) {
         return proxy(MemoryRegion.class, (method, arguments) -> switch (method.getName()) {
             case "remoteKey" -> remoteKey;
             case "close" -> {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import io.leasehold.lease.internal.membership.Registration;
 import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.Rendezvous;
 import io.leasehold.testkit.Await;

@@ -4,8 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
-import io.leasehold.lease.ControlMessage.Activate;
 import io.leasehold.lease.LeaseException.Effect;
+import io.leasehold.lease.internal.client.data.DataPair;
+import io.leasehold.lease.internal.protocol.ControlMessage.Activate;
 import io.leasehold.rdma.DeviceAttributes;
 import io.leasehold.rdma.RdmaDevice;
 import io.leasehold.rdma.WorkCompletionOpcode;

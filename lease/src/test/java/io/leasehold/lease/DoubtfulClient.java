@@ -1,6 +1,8 @@
 package io.leasehold.lease;
 
-import io.leasehold.lease.ControlMessage.Activate;
+import io.leasehold.lease.internal.protocol.ControlMessage.Activate;
+import io.leasehold.lease.internal.protocol.WordBits;
+import io.leasehold.lease.internal.time.SystemClock;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.Link;
 import io.leasehold.rdma.RdmaDevice;
@@ -16,21 +18,21 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
 /// A session at a [ScriptedNode] whose device reports what the test wants: requests that were carried out as in doubt.
-final class DoubtfulClient implements AutoCloseable {
+public final class DoubtfulClient implements AutoCloseable {
     static final RemoteAddress START = new RemoteAddress(0, 0);
     static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(2);
     private static final Duration PATIENCE = Duration.ofSeconds(20);
 
     final ScriptedNode node;
     final MutantDevice device;
-    final Session session;
+    public final Session session;
     private final AtomicLong leaps = new AtomicLong();
 
     DoubtfulClient() {
         this(Link.LOCAL);
     }
 
-    DoubtfulClient(Link link) {
+    public DoubtfulClient(Link link) {
         DeviceOptions options = DeviceOptions.soft().withLinks(link);
         node = new ScriptedNode(options);
         device = MutantDevice.of(RdmaDevice.open(options));
@@ -38,7 +40,7 @@ final class DoubtfulClient implements AutoCloseable {
                 .withTimeouts(PATIENCE, REQUEST_TIMEOUT).withClock(() -> SystemClock.NANOS.getAsLong() + leaps.get()));
     }
 
-    Lease lease(Duration term) {
+    public Lease lease(Duration term) {
         return session.acquireWrite(START, 65536, term);
     }
 
@@ -81,7 +83,7 @@ final class DoubtfulClient implements AutoCloseable {
     }
 
     /// Breaks the active data queue pair, at the node.
-    void breakData() {
+    public void breakData() {
         Activate last = (Activate) node.requests.stream().filter(Activate.class::isInstance).toList().getLast();
         node.client().data.get(last.index()).toError();
     }

@@ -3,6 +3,8 @@ package io.leasehold.lease;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.leasehold.lease.internal.protocol.ControlMessage;
+import io.leasehold.lease.internal.protocol.WordBits;
 import io.leasehold.rdma.WorkCompletionOpcode;
 import io.leasehold.rdma.WorkCompletionStatus;
 import io.leasehold.testkit.Await;

@@ -1,5 +1,6 @@
 package io.leasehold.lease;
 
+import io.leasehold.lease.contract.LeaseCluster;
 import io.leasehold.rdma.AccessFlag;
 import io.leasehold.rdma.CompletionQueue;
 import io.leasehold.rdma.DeviceOptions;

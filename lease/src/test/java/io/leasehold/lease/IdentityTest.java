@@ -4,7 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.leasehold.lease.ControlMessage.Granted;
+import io.leasehold.lease.contract.BareClient;
+import io.leasehold.lease.contract.Fabric;
+import io.leasehold.lease.contract.LeaseCluster;
+import io.leasehold.lease.contract.LeaseMutationTest;
+import io.leasehold.lease.contract.Reuse;
+import io.leasehold.lease.contract.Setting;
+import io.leasehold.lease.internal.node.MemoryDesk;
+import io.leasehold.lease.internal.protocol.ControlMessage.Granted;
+import io.leasehold.lease.internal.protocol.Feature;
 import io.leasehold.testkit.Await;
 import io.leasehold.testkit.simulation.FaultyPackage;
 import io.leasehold.testkit.simulation.PlantedFault;

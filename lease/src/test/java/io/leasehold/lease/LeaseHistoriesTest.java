@@ -2,7 +2,8 @@ package io.leasehold.lease;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.leasehold.lease.WorkChain.Kind;
+import io.leasehold.lease.internal.client.data.WorkChain.Kind;
+import io.leasehold.lease.internal.protocol.WordBits;
 import io.leasehold.testkit.RunSeed;
 import io.leasehold.testkit.history.History;
 import io.leasehold.testkit.history.Linearizability;

@@ -2,16 +2,17 @@ package io.leasehold.lease;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.leasehold.lease.ControlMessage.Acquire;
-import io.leasehold.lease.ControlMessage.Allocate;
-import io.leasehold.lease.ControlMessage.AllocateExtent;
-import io.leasehold.lease.ControlMessage.Allocated;
-import io.leasehold.lease.ControlMessage.Failed;
-import io.leasehold.lease.ControlMessage.Granted;
-import io.leasehold.lease.ControlMessage.Heap;
-import io.leasehold.lease.ControlMessage.Reason;
-import io.leasehold.lease.ControlMessage.Reply;
-import io.leasehold.lease.ControlMessage.Request;
+import io.leasehold.lease.internal.protocol.AccessBits;
+import io.leasehold.lease.internal.protocol.ControlMessage.Acquire;
+import io.leasehold.lease.internal.protocol.ControlMessage.Allocate;
+import io.leasehold.lease.internal.protocol.ControlMessage.AllocateExtent;
+import io.leasehold.lease.internal.protocol.ControlMessage.Allocated;
+import io.leasehold.lease.internal.protocol.ControlMessage.Failed;
+import io.leasehold.lease.internal.protocol.ControlMessage.Granted;
+import io.leasehold.lease.internal.protocol.ControlMessage.Heap;
+import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
+import io.leasehold.lease.internal.protocol.ControlMessage.Reply;
+import io.leasehold.lease.internal.protocol.ControlMessage.Request;
 import io.leasehold.rdma.Link;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -23,12 +24,12 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /// A node whose time stands still unless a test moves it, with clients that do what a test tells them. Closing it lets the
 /// clients vanish and their sessions end, and checks that nothing is left of them.
-final class NodeFixture implements AutoCloseable {
-    static final long MILLI = 1_000_000;
-    static final int READ = AccessBits.mask(Set.of(AccessRight.READ));
-    static final int ALL = AccessBits.mask(EnumSet.allOf(AccessRight.class));
-    static final Duration SESSION_TERM = Duration.ofHours(1);
-    static final NodeOptions OPTIONS = NodeOptions.ofMemory(4 << 20).withTerms(Duration.ofSeconds(60), SESSION_TERM);
+public final class NodeFixture implements AutoCloseable {
+    public static final long MILLI = 1_000_000;
+    public static final int READ = AccessBits.mask(Set.of(AccessRight.READ));
+    public static final int ALL = AccessBits.mask(EnumSet.allOf(AccessRight.class));
+    public static final Duration SESSION_TERM = Duration.ofHours(1);
+    public static final NodeOptions OPTIONS = NodeOptions.ofMemory(4 << 20).withTerms(Duration.ofSeconds(60), SESSION_TERM);
 
     private final Link link;
     private final AtomicLong clock = new AtomicLong(1_000_000_000_000L);
@@ -36,7 +37,7 @@ final class NodeFixture implements AutoCloseable {
     private MemoryNode node;
     private boolean nodeClosed;
 
-    NodeFixture(Link link) {
+    public NodeFixture(Link link) {
         this.link = link;
         node = start(OPTIONS);
     }
@@ -45,18 +46,18 @@ final class NodeFixture implements AutoCloseable {
         return MemoryNode.start(options.withClock(clock::get).withDevice(options.device().withLinks(link)));
     }
 
-    void restart(NodeOptions options) {
+    public void restart(NodeOptions options) {
         node.close();
         node = start(options);
     }
 
     /// A client with a session and an active data queue pair.
-    RawClient client() {
+    public RawClient client() {
         return add(RawClient.start(node.address(), link, clients.size() + 1));
     }
 
     /// A client that has connected nothing.
-    RawClient stranger(int number) {
+    public RawClient stranger(int number) {
         return add(new RawClient(node.address(), link, new UUID(9, number)));
     }
 
@@ -65,18 +66,18 @@ final class NodeFixture implements AutoCloseable {
         return client;
     }
 
-    NodeCounts counts() {
+    public NodeCounts counts() {
         return node.counts();
     }
 
     /// Moves the clock, and waits until the node has done what is due.
-    void pass(long nanos) {
+    public void pass(long nanos) {
         clock.addAndGet(nanos);
         PackageAccess.tick(node);
         node.counts();
     }
 
-    void closeNode() {
+    public void closeNode() {
         nodeClosed = true;
         node.close();
     }
@@ -110,34 +111,34 @@ final class NodeFixture implements AutoCloseable {
 
     // ---- requests
 
-    static Acquire acquire(long offset, long length, int access, LeaseMode mode, long termNanos, long patienceNanos) {
+    public static Acquire acquire(long offset, long length, int access, LeaseMode mode, long termNanos, long patienceNanos) {
         return new Acquire(offset, length, access, mode, MILLI, (int) (termNanos / MILLI), 1000 * MILLI, patienceNanos, false);
     }
 
     /// A request for all rights for 10 ms, without patience.
-    static Acquire exclusive(long offset, long length) {
+    public static Acquire exclusive(long offset, long length) {
         return acquire(offset, length, ALL, LeaseMode.EXCLUSIVE, 10 * MILLI, 0);
     }
 
-    static Acquire wholeChunk(long offset) {
+    public static Acquire wholeChunk(long offset) {
         return new Acquire(offset, 0, READ, LeaseMode.UNCHECKED, MILLI, 100, 1000 * MILLI, 0, true);
     }
 
-    static Granted granted(RawClient client, Request request) {
+    public static Granted granted(RawClient client, Request request) {
         Reply reply = client.call(request);
         assertThat(reply).isInstanceOf(Granted.class);
         return (Granted) reply;
     }
 
-    static long allocate(RawClient client, long bytes) {
+    public static long allocate(RawClient client, long bytes) {
         return ((Allocated) client.call(new Allocate(bytes))).offset();
     }
 
-    static long extent(RawClient client, Heap heap, HeapKind kind) {
+    public static long extent(RawClient client, Heap heap, HeapKind kind) {
         return ((Allocated) client.call(new AllocateExtent(heap.heap(), kind, 64, 64))).offset();
     }
 
-    static void assertFailed(Reply reply, Reason reason) {
+    public static void assertFailed(Reply reply, Reason reason) {
         assertThat(reply).isInstanceOf(Failed.class);
         assertThat(((Failed) reply).reason()).as("%s", reply).isEqualTo(reason);
     }

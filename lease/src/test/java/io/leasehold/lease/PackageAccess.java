@@ -3,27 +3,27 @@ package io.leasehold.lease;
 import java.util.Set;
 
 /// The package-private operations of the API's classes that tests in other packages need.
-final class PackageAccess {
+public final class PackageAccess {
     private PackageAccess() {
     }
 
     /// Makes the node read its clock, which the test has moved.
-    static void tick(MemoryNode node) {
+    public static void tick(MemoryNode node) {
         node.tick();
     }
 
     /// The rkey of `lease`.
-    static int key(Lease lease) {
+    public static int key(Lease lease) {
         return lease.key();
     }
 
     /// The virtual address at the node of the first byte of `lease`.
-    static long remote(Lease lease) {
+    public static long remote(Lease lease) {
         return lease.session().remote(lease.address().offset());
     }
 
     /// A lease of the same session as `genuine` that passes the client's checks, although the node never granted it.
-    static Lease forge(Lease genuine, long remote, long lengthBytes, int key) {
+    public static Lease forge(Lease genuine, long remote, long lengthBytes, int key) {
         return new Lease(genuine.session(), remote, lengthBytes, Set.of(AccessRight.values()), key);
     }
 }

@@ -3,7 +3,13 @@ package io.leasehold.lease;
 import static io.leasehold.testkit.simulation.PlantedFault.Change.SKIPPED;
 import static io.leasehold.testkit.simulation.PlantedFault.Change.SKIPPED_AS_TRUE;
 
-import io.leasehold.lease.TimingWheel.Timer;
+import io.leasehold.lease.internal.client.data.ChainLease;
+import io.leasehold.lease.internal.client.data.SingleOperations;
+import io.leasehold.lease.internal.client.data.WorkChain;
+import io.leasehold.lease.internal.node.NodeRecoveryTest;
+import io.leasehold.lease.internal.node.fabric.LeaseTerms;
+import io.leasehold.lease.internal.time.TimingWheel;
+import io.leasehold.lease.internal.time.TimingWheel.Timer;
 import io.leasehold.rdma.AccessFlag;
 import io.leasehold.testkit.simulation.FaultyPackage;
 import io.leasehold.testkit.simulation.PlantedFault;
@@ -20,7 +26,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /// Defects that leases on remote memory were published with: each has a test, which passes, and which fails as soon as this library
 /// has the defect.
 @Timeout(120)
-final class PublishedFaultsTest {
+public final class PublishedFaultsTest {
     private static final String WRONGLY_REFUSED = "expected: SUCCESS.*but was: REM_ACCESS_ERR";
     private static final String WRONGLY_ALLOWED = "expected: REM_ACCESS_ERR.*but was: SUCCESS";
     /// The leases of all sessions.
@@ -35,31 +41,31 @@ final class PublishedFaultsTest {
                 in("LeaseWord.extend", "atomic", by("swapWithoutLooking"))),
         /// A deadline outlives its lease, and ends the one that has its place now.
         A_STALE_DEADLINE_ENDS_A_LATER_LEASE(MemoryNodeTest.class, "theDeadlineOfALeaseEndsNoLaterOne", WRONGLY_REFUSED,
-                in("LeaseRegister.watchDeadline", "set", by("setForWhoeverIsThere"))),
+                in("internal.node.grant.LeaseRegister.watchDeadline", "set", by("setForWhoeverIsThere"))),
         /// A deadline that has moved ends the lease all the same.
         AN_EXTENSION_IS_OVERLOOKED(MemoryNodeTest.class, "anExtensionBeforeTheDeadlineWins", WRONGLY_REFUSED,
-                in("LeaseCommit.isSettled", "isDone", SKIPPED_AS_TRUE)),
+                in("internal.node.grant.LeaseCommit.isSettled", "isDone", SKIPPED_AS_TRUE)),
         /// A range is free while the window on it is bound.
         MEMORY_IS_RELEASED_BEFORE_ITS_WINDOW(MemoryNodeTest.class, "relinquishingKillsTheKeyBeforeTheAnswer", WRONGLY_ALLOWED,
-                in("LeaseCommit.changeKeys", "close", SKIPPED),
-                in("WindowBacking$Binding.release", "discard", SKIPPED_AS_TRUE)),
+                in("internal.node.grant.LeaseCommit.changeKeys", "close", SKIPPED),
+                in("internal.node.fabric.WindowBacking$Binding.release", "discard", SKIPPED_AS_TRUE)),
         /// Only ranges that begin at the same byte exclude each other.
         RANGES_OVERLAP(MemoryNodeTest.class, "conflictingLeasesWaitInTurn", "Granted.*to be an instance of.*Failed",
-                in("RangeLocks.claim", "forEachConflicting", SKIPPED)),
+                in("internal.node.grant.RangeLocks.claim", "forEachConflicting", SKIPPED)),
         /// A window for reading allows atomics.
         READ_LEASES_ALLOW_ATOMICS(MemoryNodeTest.class, "aReadLeaseAllowsNoAtomics", WRONGLY_ALLOWED,
-                in("WindowBacking.take", "access", by("accessWithAtomics"))),
+                in("internal.node.fabric.WindowBacking.take", "access", by("accessWithAtomics"))),
         /// A lease is granted whether its range was opened or not.
         A_BIND_IS_NOT_CONFIRMED(NodeFaultsTest.class, "aLeaseIsGrantedWhenItsWindowIsBoundAndNotBefore",
                 "the bind has failed.*but was: Granted",
-                in("WindowBacking$Binding.isOpen", "hasSucceeded", SKIPPED_AS_TRUE)),
+                in("internal.node.fabric.WindowBacking$Binding.isOpen", "hasSucceeded", SKIPPED_AS_TRUE)),
         /// What a lease was granted on is not freed with it.
         MEMORY_LEAKS_ON_EXPIRY(NodeRecoveryTest.class, "aSilentSessionEndsWithAllThatItHolds", "expected: 0L.*but was: 1048576L",
-                in("SessionTable.end", "freeAll", SKIPPED)),
+                in("internal.node.SessionTable.end", "freeAll", SKIPPED)),
         /// Anybody may end a lease.
         OTHERS_END_A_LEASE(MemoryNodeTest.class, "aLeaseIsNotRelinquishedByAnotherSession", WRONGLY_REFUSED,
-                in("LeaseRegister.begin", "put", by("putForAll")),
-                in("RequestDesk.relinquish", "get", by("getOfAll")));
+                in("internal.node.grant.LeaseRegister.begin", "put", by("putForAll")),
+                in("internal.node.RequestDesk.relinquish", "get", by("getOfAll")));
 
         private final Class<?> test;
         private final String method;
@@ -90,13 +96,13 @@ final class PublishedFaultsTest {
 
     // ---- what is called in place of what is here
 
-    static long swapWithoutLooking(SingleOperations operations, WorkChain.Kind kind, ChainLease lease, long remote, long expected,
+    public static long swapWithoutLooking(SingleOperations operations, WorkChain.Kind kind, ChainLease lease, long remote, long expected,
             long desired) {
         operations.atomic(kind, lease, remote, expected, desired);
         return expected;
     }
 
-    static void setForWhoeverIsThere(TimingWheel<Runnable> wheel, Timer<Runnable> timer, long deadlineNanos) {
+    public static void setForWhoeverIsThere(TimingWheel<Runnable> wheel, Timer<Runnable> timer, long deadlineNanos) {
         LAST.set(timer);
         wheel.set(timer, deadlineNanos);
         wheel.set(new Timer<>(() -> {
@@ -105,20 +111,20 @@ final class PublishedFaultsTest {
         }), deadlineNanos);
     }
 
-    static int accessWithAtomics(LeaseTerms terms) {
+    public static int accessWithAtomics(LeaseTerms terms) {
         return terms.access() | AccessFlag.REMOTE_ATOMIC.bit();
     }
 
-    static Object putForAll(Map<Object, Object> ofNode, Object id, Object lease) {
+    public static Object putForAll(Map<Object, Object> ofNode, Object id, Object lease) {
         ALL.put(id, lease);
         return ofNode.put(id, lease);
     }
 
-    static Object putForAll(LinkedHashMap<Object, Object> ofSession, Object id, Object lease) {
+    public static Object putForAll(LinkedHashMap<Object, Object> ofSession, Object id, Object lease) {
         return ofSession.put(id, lease);
     }
 
-    static Object getOfAll(LinkedHashMap<Object, Object> ofSession, Object id) {
+    public static Object getOfAll(LinkedHashMap<Object, Object> ofSession, Object id) {
         return ALL.get(id);
     }
 }

@@ -3,16 +3,20 @@ package io.leasehold.lease;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.leasehold.lease.ConnectionHello.Role;
-import io.leasehold.lease.ControlCodec.Frame;
-import io.leasehold.lease.ControlMessage.Activate;
-import io.leasehold.lease.ControlMessage.Beat;
-import io.leasehold.lease.ControlMessage.Granted;
-import io.leasehold.lease.ControlMessage.Hello;
-import io.leasehold.lease.ControlMessage.Keys;
-import io.leasehold.lease.ControlMessage.Reply;
-import io.leasehold.lease.ControlMessage.Request;
-import io.leasehold.lease.ControlMessage.Welcome;
+import io.leasehold.lease.internal.protocol.ConnectionHello;
+import io.leasehold.lease.internal.protocol.ConnectionHello.Role;
+import io.leasehold.lease.internal.protocol.ControlCodec;
+import io.leasehold.lease.internal.protocol.ControlCodec.Frame;
+import io.leasehold.lease.internal.protocol.ControlMessage.Activate;
+import io.leasehold.lease.internal.protocol.ControlMessage.Beat;
+import io.leasehold.lease.internal.protocol.ControlMessage.Granted;
+import io.leasehold.lease.internal.protocol.ControlMessage.Hello;
+import io.leasehold.lease.internal.protocol.ControlMessage.Keys;
+import io.leasehold.lease.internal.protocol.ControlMessage.Reply;
+import io.leasehold.lease.internal.protocol.ControlMessage.Request;
+import io.leasehold.lease.internal.protocol.ControlMessage.Welcome;
+import io.leasehold.lease.internal.protocol.MalformedMessageException;
+import io.leasehold.lease.internal.protocol.WordBits;
 import io.leasehold.rdma.AccessFlag;
 import io.leasehold.rdma.CompletionQueue;
 import io.leasehold.rdma.DeviceOptions;
@@ -39,13 +43,13 @@ import org.jspecify.annotations.Nullable;
 
 /// A client that keeps to nothing but what its test tells it: it sends requests and touches memory with whatever key and range,
 /// and can be as hostile as a peer can be. For one thread.
-final class RawClient implements AutoCloseable {
+public final class RawClient implements AutoCloseable {
     private static final Duration PATIENCE = Duration.ofSeconds(10);
     private static final int RECEIVES_AT = 0;
     private static final int SEND_AT = ControlCodec.RECEIVES * ControlCodec.MESSAGE_BYTES;
     private static final int SCRATCH_AT = SEND_AT + ControlCodec.MESSAGE_BYTES;
 
-    final UUID id;
+    public final UUID id;
     private final EndpointAddress node;
     private final RdmaDevice device;
     private final ProtectionDomain domain;
@@ -60,7 +64,7 @@ final class RawClient implements AutoCloseable {
     private @Nullable Welcome welcome;
     private long lastRequest;
     private int asking;
-    int active;
+    public int active;
     int wordKey;
 
     RawClient(EndpointAddress node, Link link, UUID id) {
@@ -74,7 +78,7 @@ final class RawClient implements AutoCloseable {
     }
 
     /// A client with an active data queue pair.
-    static RawClient start(EndpointAddress node, Link link, long number) {
+    public static RawClient start(EndpointAddress node, Link link, long number) {
         RawClient client = new RawClient(node, link, new UUID(0, number));
         client.connectControl();
         client.hello("principal " + number, 0);
@@ -85,11 +89,11 @@ final class RawClient implements AutoCloseable {
 
     // ---- connections
 
-    void connectControl() {
+    public void connectControl() {
         connectControl(ControlCodec.RECEIVES);
     }
 
-    void connectControl(int receives) {
+    public void connectControl(int receives) {
         closeControl();
         control = domain.createQueuePair(QueuePairOptions.of(controlCompletions, controlCompletions));
         control.toInit();
@@ -108,15 +112,15 @@ final class RawClient implements AutoCloseable {
         }
     }
 
-    boolean controlWorks() {
+    public boolean controlWorks() {
         return control().state() == io.leasehold.rdma.QueuePairState.RTS;
     }
 
-    void connectData(int index) {
+    public void connectData(int index) {
         connectData(index, new ConnectionHello(Role.DATA, index, id).encode());
     }
 
-    void connectData(int index, byte[] privateData) {
+    public void connectData(int index, byte[] privateData) {
         QueuePair queuePair = domain.createQueuePair(QueuePairOptions.of(dataCompletions, dataCompletions));
         try {
             queuePair.connect(node, privateData, PATIENCE);
@@ -134,11 +138,11 @@ final class RawClient implements AutoCloseable {
         return java.util.Objects.requireNonNull(control);
     }
 
-    Welcome welcome() {
+    public Welcome welcome() {
         return java.util.Objects.requireNonNull(welcome);
     }
 
-    Reply hello(String principal, long epoch) {
+    public Reply hello(String principal, long epoch) {
         Reply reply = call(new Hello(id, principal, epoch));
         if (reply instanceof Welcome made) {
             welcome = made;
@@ -146,7 +150,7 @@ final class RawClient implements AutoCloseable {
         return reply;
     }
 
-    Keys activate(int index, int generation) {
+    public Keys activate(int index, int generation) {
         Keys keys = (Keys) call(new Activate(index, generation));
         active = index;
         wordKey = keys.wordKey();
@@ -156,23 +160,23 @@ final class RawClient implements AutoCloseable {
     // ---- requests
 
     /// Sends a request and waits for its answer.
-    Reply call(Request request) {
+    public Reply call(Request request) {
         return await(send(request));
     }
 
     /// Sends a request with an id that was not used before.
-    long send(Request request) {
+    public long send(Request request) {
         send(++lastRequest, request);
         return lastRequest;
     }
 
     /// Waits until the node has taken what was sent.
-    void settle() {
+    public void settle() {
         call(new Beat(0));
     }
 
     /// Whether the control queue pair fails soon.
-    boolean failsSoon() {
+    public boolean failsSoon() {
         long end = System.nanoTime() + PATIENCE.toNanos();
         while (controlWorks() && System.nanoTime() < end) {
             Thread.onSpinWait();
@@ -180,20 +184,20 @@ final class RawClient implements AutoCloseable {
         return !controlWorks();
     }
 
-    void send(long requestId, Request request) {
+    public void send(long requestId, Request request) {
         MemorySegment buffer = memory.memory().asSlice(SEND_AT, ControlCodec.MESSAGE_BYTES);
         sendBytes(ControlCodec.encode(requestId, request, buffer));
     }
 
     /// Sends what lies in [#sendBuffer].
-    void sendBytes(int lengthBytes) {
+    public void sendBytes(int lengthBytes) {
         SendBatch batch = control().newSendBatch();
         batch.send(-1, memory, SEND_AT, lengthBytes);
         assertThat(batch.post()).isEqualTo(PostStatus.POSTED);
         pump();
     }
 
-    MemorySegment sendBuffer() {
+    public MemorySegment sendBuffer() {
         return memory.memory().asSlice(SEND_AT, ControlCodec.MESSAGE_BYTES);
     }
 
@@ -202,14 +206,14 @@ final class RawClient implements AutoCloseable {
     }
 
     /// Waits for an answer.
-    Reply await(long requestId) {
+    public Reply await(long requestId) {
         Reply reply = poll(requestId, PATIENCE);
         assertThat(reply).as("answer to request %d", requestId).isNotNull();
         return reply;
     }
 
     /// Waits up to `timeout` for an answer.
-    @Nullable Reply poll(long requestId, Duration timeout) {
+    public @Nullable Reply poll(long requestId, Duration timeout) {
         long end = System.nanoTime() + timeout.toNanos();
         while (!replies.containsKey(requestId) && System.nanoTime() < end) {
             try {
@@ -223,7 +227,7 @@ final class RawClient implements AutoCloseable {
     }
 
     /// Keeps `count` requests on the way: as many as were answered are asked again, and the answers are not read.
-    void keepAsking(int count, Request request) {
+    public void keepAsking(int count, Request request) {
         pump();
         asking -= replies.size();
         replies.clear();
@@ -254,24 +258,24 @@ final class RawClient implements AutoCloseable {
 
     // ---- memory
 
-    WorkCompletionStatus read(long offset, int lengthBytes, int key) {
+    public WorkCompletionStatus read(long offset, int lengthBytes, int key) {
         SendBatch batch = dataPair().newSendBatch();
         return run(batch.read(0, memory, SCRATCH_AT, lengthBytes, welcome().dataAddress() + offset, key));
     }
 
-    WorkCompletionStatus write(long offset, int lengthBytes, int key) {
+    public WorkCompletionStatus write(long offset, int lengthBytes, int key) {
         SendBatch batch = dataPair().newSendBatch();
         return run(batch.write(0, memory, SCRATCH_AT, lengthBytes, welcome().dataAddress() + offset, key));
     }
 
-    WorkCompletionStatus compareAndSwap(long offset, int key) {
+    public WorkCompletionStatus compareAndSwap(long offset, int key) {
         return run(dataPair().newSendBatch().compareAndSwap(0, memory, SCRATCH_AT, welcome().dataAddress() + offset, key, 0, 1));
     }
 
     /// Swaps a word from 0 to 1.
     ///
     /// @return what it held
-    long swap(long offset, int key) {
+    public long swap(long offset, int key) {
         assertThat(compareAndSwap(offset, key)).isEqualTo(WorkCompletionStatus.SUCCESS);
         return memory.memory().get(JAVA_LONG, SCRATCH_AT);
     }
@@ -279,7 +283,7 @@ final class RawClient implements AutoCloseable {
     /// Swaps a lease word.
     ///
     /// @return what it held
-    long swapWord(int word, long expected, long desired) {
+    public long swapWord(int word, long expected, long desired) {
         assertThat(tryToSwapWord(word, expected, desired)).isEqualTo(WorkCompletionStatus.SUCCESS);
         return memory.memory().get(JAVA_LONG, SCRATCH_AT);
     }
@@ -291,12 +295,12 @@ final class RawClient implements AutoCloseable {
     }
 
     /// Extends a lease by one unit, as a client should.
-    boolean extend(Granted lease, int units) {
+    public boolean extend(Granted lease, int units) {
         long expected = WordBits.word(lease.era(), units);
         return swapWord(lease.word(), expected, WordBits.word(lease.era(), units + 1)) == expected;
     }
 
-    QueuePair dataPair() {
+    public QueuePair dataPair() {
         return java.util.Objects.requireNonNull(data.get(active));
     }
 

@@ -3,6 +3,8 @@ package io.leasehold.lease;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasehold.lease.internal.membership.Registration;
+import io.leasehold.lease.internal.protocol.WordBits;
 import io.leasehold.rdma.EndpointAddress;
 import java.time.Duration;
 import java.util.HexFormat;

@@ -2,6 +2,7 @@ package io.leasehold.lease;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasehold.lease.internal.membership.Registration;
 import io.leasehold.rdma.EndpointAddress;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;

@@ -3,7 +3,8 @@ package io.leasehold.lease;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.leasehold.lease.WorkChain.Kind;
+import io.leasehold.lease.internal.client.data.WorkChain.Kind;
+import io.leasehold.lease.internal.time.SystemClock;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.Link;
 import io.leasehold.rdma.RdmaDevice;

@@ -3,8 +3,9 @@ package io.leasehold.lease;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.leasehold.lease.ControlMessage.Activate;
-import io.leasehold.lease.ControlMessage.Beat;
+import io.leasehold.lease.internal.client.control.SessionTimer;
+import io.leasehold.lease.internal.protocol.ControlMessage.Activate;
+import io.leasehold.lease.internal.protocol.ControlMessage.Beat;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.Link;
 import io.leasehold.testkit.Await;

@@ -15,7 +15,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /// A device that does what another one does, after a test was told of it: the test may wait, or throw in its place.
-final class WatchedDevice {
+public final class WatchedDevice {
     private static final Set<Class<?>> WATCHED = Set.of(RdmaDevice.class, ProtectionDomain.class, MemoryWindow.class,
             QueuePair.class, SendBatch.class, ConnectionRequest.class);
 
@@ -26,7 +26,7 @@ final class WatchedDevice {
 
     /// Is told of calls.
     @FunctionalInterface
-    interface Watcher {
+    public interface Watcher {
         /// A call is about to be made, such as `"MemoryWindow.close"`; one that ends with `" done"` was made.
         ///
         /// @param arguments none, or those of the call
@@ -34,7 +34,7 @@ final class WatchedDevice {
     }
 
     /// `device`, watched.
-    static RdmaDevice of(RdmaDevice device, Watcher watcher) {
+    public static RdmaDevice of(RdmaDevice device, Watcher watcher) {
         return RdmaDevice.class.cast(watched(RdmaDevice.class, device, watcher));
     }
 

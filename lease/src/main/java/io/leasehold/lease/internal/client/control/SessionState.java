@@ -1,0 +1,96 @@
+package io.leasehold.lease.internal.client.control;
+
+import io.leasehold.lease.AccessDeniedException;
+import io.leasehold.lease.CapacityException;
+import io.leasehold.lease.LeaseConflictException;
+import io.leasehold.lease.LeaseExpiredException;
+import io.leasehold.lease.NoSuchNameException;
+import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.lease.OutOfBoundsException;
+import io.leasehold.lease.internal.protocol.ControlMessage.Failed;
+import io.leasehold.rdma.EndpointAddress;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/// Whether a session can still be used, and if not, why. It ends once, and the first cause stays.
+public final class SessionState {
+    /// Why a session is of no more use.
+    public enum End {
+        /// Its owner closed it.
+        CLOSED,
+        /// The node ended it, or is not the node that made it.
+        ENDED,
+        /// The node could not be reached in time.
+        UNREACHABLE
+    }
+
+    private record Ending(End why, String detail, @Nullable Throwable cause) {
+    }
+
+    private final EndpointAddress node;
+    private final AtomicReference<@Nullable Ending> ending = new AtomicReference<>();
+
+    public SessionState(EndpointAddress node) {
+        this.node = node;
+    }
+
+    /// The node's address, for messages.
+    public EndpointAddress node() {
+        return node;
+    }
+
+    public boolean isOpen() {
+        return ending.get() == null;
+    }
+
+    /// Ends the session.
+    ///
+    /// @return whether it was open
+    public boolean end(End why, String detail, @Nullable Throwable cause) {
+        return ending.compareAndSet(null, new Ending(why, detail, cause));
+    }
+
+    /// Whether the session has ended because it could not reach the node.
+    public boolean isUnreachable() {
+        Ending now = ending.get();
+        return now != null && now.why == End.UNREACHABLE;
+    }
+
+    /// Does nothing while the session is open.
+    public void requireOpen(String operation) {
+        if (ending.get() != null) {
+            throw exception(operation);
+        }
+    }
+
+    /// Why `operation` cannot be carried out any more; the session has ended.
+    public RuntimeException exception(String operation) {
+        Ending now = ending.get();
+        if (now == null) {
+            return new IllegalStateException(operation + ": the session is open");
+        }
+        return switch (now.why) {
+            case CLOSED -> new IllegalStateException("session is closed; " + operation + " at " + node + " was not carried out");
+            case ENDED -> LeaseExpiredException.of(
+                    node + ": " + operation + ": the session has ended (" + now.detail + "); connect a new one", now.cause);
+            case UNREACHABLE -> NodeUnavailableException.of(node + ": " + operation + ": the session gave the node up ("
+                    + now.detail + "); connect a new one", now.cause);
+        };
+    }
+
+    /// The exception for the node's answer to `operation`.
+    public RuntimeException exception(String operation, Failed failed, long elapsedNanos) {
+        String message = node + ": " + operation + " failed after " + elapsedNanos / 1_000 + " µs: " + failed.detail();
+        return switch (failed.reason()) {
+            case CONFLICT -> LeaseConflictException.of(message + "; try again, or with more patience", null);
+            case OUT_OF_WINDOWS, OUT_OF_WORDS, OUT_OF_MEMORY, OUT_OF_SESSIONS ->
+                CapacityException.of(message + "; free something, or start the node with higher limits");
+            case OUT_OF_BOUNDS -> OutOfBoundsException.of(message, null);
+            case NOT_PERMITTED -> AccessDeniedException.of(message, null);
+            case NO_SUCH_NAME -> NoSuchNameException.of(message, null);
+            case SESSION_ENDED -> LeaseExpiredException.of(message + "; connect a new session", null);
+            case UNAVAILABLE -> NodeUnavailableException.of(message + "; try again later", null);
+            case BAD_REQUEST -> new IllegalArgumentException(message);
+        };
+    }
+}

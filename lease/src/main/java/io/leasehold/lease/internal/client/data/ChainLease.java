@@ -1,0 +1,31 @@
+package io.leasehold.lease.internal.client.data;
+
+/// What a [WorkChain] needs of the lease of an operation. `toString()` describes the lease for error messages. Thread-safe.
+public interface ChainLease {
+    /// The rkey that opens the range.
+    int key();
+
+    /// Whether the lease expires.
+    boolean hasDeadline();
+
+    /// The upper bound of the node's clock now.
+    long latestNodeNanos();
+
+    /// Whether an operation may be posted on the queue pair of activation `generation` at that node time.
+    boolean isUsableOn(int generation, long latestNodeNanos);
+
+    /// Whether the lease is live and its rkey belongs to a later activation than `generation`.
+    boolean isAheadOf(int generation);
+
+    /// Whether the lease has ended, or its deadline has passed at that node time.
+    boolean hasEnded(long latestNodeNanos);
+
+    /// Whether operations may be posted now, by the holder's clock.
+    boolean isLive();
+
+    /// The offset of `remoteAddress` in the range.
+    long offsetOf(long remoteAddress);
+
+    /// The exception for the operation `what` after the lease has ended.
+    RuntimeException endedException(String what);
+}

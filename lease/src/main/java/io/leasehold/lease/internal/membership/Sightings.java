@@ -1,0 +1,75 @@
+package io.leasehold.lease.internal.membership;
+
+import io.leasehold.lease.ClusterMember;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/// What one client has seen of the nodes of a cluster, and which of them it suspects to be gone. For one thread.
+///
+/// The rule is the observer's own, and no clocks are compared: a node is suspected when its registration was the same at every
+/// look for [#SILENCE_PERIODS] of its periods. Only time between two looks that succeeded counts, and of that no more than
+/// [#LOOK_SHARE] of a period a look: while the board is away, or the observer itself, nobody becomes suspect.
+public final class Sightings {
+    /// How often to look, as a part of a period.
+    static final int LOOK_SHARE = 4;
+    /// With the time between a beat and the look that sees it, and the look that finds the silence too long, fewer than three.
+    private static final double SILENCE_PERIODS = 2.25;
+
+    private final Map<Integer, Sighting> seen = new TreeMap<>();
+    private long lookedNanos;
+
+    /// @param silentNanos for how long it has not changed
+    private record Sighting(Registration registration, long silentNanos) {
+        boolean isSuspect() {
+            return silentNanos >= SILENCE_PERIODS * registration.period().toNanos();
+        }
+
+        long lookNanos() {
+            return registration.period().toNanos() / LOOK_SHARE;
+        }
+    }
+
+    /// @param nowNanos when looking begins
+    public Sightings(long nowNanos) {
+        lookedNanos = nowNanos;
+    }
+
+    /// Takes what a look at the board has shown.
+    ///
+    /// @param found by number; a node whose registration is not there has not given a sign of life either
+    /// @param nowNanos when it was looked
+    public void look(Map<Integer, Registration> found, long nowNanos) {
+        long passed = nowNanos - lookedNanos;
+        lookedNanos = nowNanos;
+        seen.replaceAll((_, sighting) -> new Sighting(sighting.registration,
+                sighting.silentNanos + Math.min(passed, 2 * sighting.lookNanos())));
+        found.forEach((number, registration) -> {
+            Sighting before = seen.get(number);
+            if (before == null || !before.registration.equals(registration)) {
+                seen.put(number, new Sighting(registration, 0));
+            }
+        });
+    }
+
+    /// All nodes that were ever seen, by number.
+    public List<ClusterMember> members() {
+        List<ClusterMember> members = new ArrayList<>();
+        seen.forEach((number, sighting) -> members.add(new ClusterMember(number, sighting.registration.address(),
+                sighting.registration.epoch(), sighting.registration.memoryBytes(), sighting.isSuspect())));
+        return members;
+    }
+
+    /// How long to wait before the next look.
+    public Duration pause(Duration longest) {
+        @Nullable Duration shortest = null;
+        for (Sighting sighting : seen.values()) {
+            Duration own = Duration.ofNanos(sighting.lookNanos());
+            shortest = shortest == null || own.compareTo(shortest) < 0 ? own : shortest;
+        }
+        return shortest == null || shortest.compareTo(longest) > 0 ? longest : shortest;
+    }
+}

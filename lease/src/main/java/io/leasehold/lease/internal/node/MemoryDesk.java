@@ -1,0 +1,536 @@
+package io.leasehold.lease.internal.node;
+
+import io.leasehold.lease.AccessPolicy;
+import io.leasehold.lease.AccessRight;
+import io.leasehold.lease.HeapKind;
+import io.leasehold.lease.LeaseMode;
+import io.leasehold.lease.NodeOptions;
+import io.leasehold.lease.internal.node.fabric.LeaseTerms;
+import io.leasehold.lease.internal.node.grant.LeaseDemand;
+import io.leasehold.lease.internal.node.grant.NodeLease;
+import io.leasehold.lease.internal.node.grant.NodeSession;
+import io.leasehold.lease.internal.node.grant.Permissions;
+import io.leasehold.lease.internal.node.memory.Allocation;
+import io.leasehold.lease.internal.node.memory.Allocation.Use;
+import io.leasehold.lease.internal.node.memory.FreeRanges.Span;
+import io.leasehold.lease.internal.node.memory.NodeHeap;
+import io.leasehold.lease.internal.node.memory.NodeMemory;
+import io.leasehold.lease.internal.protocol.AccessBits;
+import io.leasehold.lease.internal.protocol.ControlMessage.Acquire;
+import io.leasehold.lease.internal.protocol.ControlMessage.Allocate;
+import io.leasehold.lease.internal.protocol.ControlMessage.AllocateExtent;
+import io.leasehold.lease.internal.protocol.ControlMessage.Allocated;
+import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeap;
+import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeapById;
+import io.leasehold.lease.internal.protocol.ControlMessage.Done;
+import io.leasehold.lease.internal.protocol.ControlMessage.Free;
+import io.leasehold.lease.internal.protocol.ControlMessage.FreeNamed;
+import io.leasehold.lease.internal.protocol.ControlMessage.Heap;
+import io.leasehold.lease.internal.protocol.ControlMessage.Identified;
+import io.leasehold.lease.internal.protocol.ControlMessage.Identify;
+import io.leasehold.lease.internal.protocol.ControlMessage.Named;
+import io.leasehold.lease.internal.protocol.ControlMessage.OpenHeap;
+import io.leasehold.lease.internal.protocol.ControlMessage.OpenNamed;
+import io.leasehold.lease.internal.protocol.ControlMessage.Range;
+import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
+import io.leasehold.lease.internal.protocol.ControlMessage.RenameNamed;
+import io.leasehold.lease.internal.protocol.ControlMessage.ReplaceNamed;
+import io.leasehold.lease.internal.protocol.ControlMessage.Reply;
+import io.leasehold.lease.internal.protocol.ControlMessage.Request;
+import io.leasehold.lease.internal.protocol.ControlMessage.Retire;
+import io.leasehold.lease.internal.protocol.RefusedException;
+import java.lang.System.Logger.Level;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/// Serves the requests about memory: who may use what, what is named how, and what a lease may cover. For the control thread.
+public final class MemoryDesk {
+    /// Most names of named memory and of heaps, each.
+    private static final int NAMES_MAX = 1 << 16;
+    /// Ranges that leave quarantine, and bytes that are zeroed, between two looks at the network.
+    private static final int RECLAIM_STEP = 256;
+    private static final long SCRUB_STEP_BYTES = 256 << 10;
+    /// Leases are not extended any more when a heap has to grow while more than such a part of the node's memory waits for them in it.
+    /// Those that most of it waits for are enough: clients have to get others, and to look again at all that they remembered.
+    private static final int TOLERATED_PART = 4;
+    /// Where there is nothing left to grow by, that happens for less, but not for a little: a node that is almost full for good must not do
+    /// it again and again.
+    private static final int NEEDED_PART = 32;
+    /// How long a request waits for them to end; those of structures have terms of a second, of which they begin the next at half-time.
+    private static final long EXPIRY_NANOS = TimeUnit.MILLISECONDS.toNanos(2500);
+    /// The largest extent: what is kept about one of its size is small.
+    private static final long EXTENT_MAX_BYTES = 1L << 30;
+
+    private static final System.Logger LOG = System.getLogger(MemoryDesk.class.getName());
+
+    private final NodeOptions options;
+    private final LongSupplier clock;
+    private final NodeMemory memory;
+    private final Permissions permissions;
+    private final long leaseBytesMax;
+    private final Consumer<Allocation> evict;
+    private final Consumer<Collection<Long>> letExpire;
+    private final Map<String, Allocation> named = new HashMap<>();
+    private final Set<Long> namedIds = new HashSet<>();
+    private final Map<String, NodeHeap> heapsByName = new HashMap<>();
+    private final Map<Long, NodeHeap> heaps = new HashMap<>();
+    private final ArrayDeque<NodeHeap> reclaimable = new ArrayDeque<>();
+    // What is to be freed when the device has taken back the keys of its last leases.
+    private final Set<Allocation> condemned = new HashSet<>();
+    // Heaps and named memory draw their ids from one sequence.
+    private long lastId;
+
+    /// @param leaseBytesMax the longest range that a lease can cover: that a window can be bound to, if there are windows
+    /// @param evict ends all leases on memory, and refuses the requests for it, before it is freed
+    /// @param letExpire has those of some leases that exclude nobody not be extended any more
+    MemoryDesk(NodeOptions options, NodeMemory memory, long leaseBytesMax, Consumer<Allocation> evict,
+            Consumer<Collection<Long>> letExpire) {
+        this.options = options;
+        clock = options.clock();
+        this.memory = memory;
+        permissions = new Permissions(options.policy());
+        this.leaseBytesMax = leaseBytesMax;
+        this.evict = evict;
+        this.letExpire = letExpire;
+    }
+
+    NodeMemory memory() {
+        return memory;
+    }
+
+    long quarantinedBytes() {
+        return heaps.values().stream().mapToLong(NodeHeap::quarantinedBytes).sum();
+    }
+
+    // ---- what a lease may cover
+
+    /// What a request for leases on the range of `acquire` and on `others` is about, if the session may lease all of it so.
+    ///
+    /// @param allocation the id of the heap or named memory that must hold the ranges, if the request names one
+    List<LeaseDemand.Wanted> wanted(NodeSession session, OptionalLong allocation, Acquire acquire, List<Range> others)
+            throws RefusedException {
+        List<LeaseDemand.Wanted> wanted = new ArrayList<>(1 + others.size());
+        Allocation space = null;
+        Acquire allowed = acquire;
+        for (int i = -1; i < others.size(); i++) {
+            long offset = i < 0 ? acquire.offset() : others.get(i).offset();
+            long lengthBytes = i < 0 ? acquire.lengthBytes() : others.get(i).lengthBytes();
+            checkForm(acquire, offset, lengthBytes);
+            if (space == null || !space.covers(offset, lengthBytes)) {
+                if (allocation.isPresent()) {
+                    checkIdentity(allocation.getAsLong(), offset);
+                }
+                space = spaceOf(session, acquire, offset, lengthBytes);
+                allowed = allocation.isPresent() ? acquire : permissions.narrowForOldReader(session, space.use().target(), acquire);
+                permissions.checkMayLease(session, space.use().target(), allowed);
+            }
+            wanted.add(new LeaseDemand.Wanted(space, termsOf(allowed, space, offset, lengthBytes)));
+        }
+        return wanted;
+    }
+
+    private void checkIdentity(long allocation, long offset) throws RefusedException {
+        if (!heaps.containsKey(allocation) && !namedIds.contains(allocation)) {
+            throw new RefusedException(Reason.NO_SUCH_NAME, "allocation " + allocation + " does not exist any more");
+        }
+        Allocation space = memory.at(offset);
+        if (space == null || space.use().allocation() != allocation) {
+            throw new RefusedException(Reason.OUT_OF_BOUNDS, "offset " + offset + " lies outside allocation " + allocation);
+        }
+    }
+
+    private Allocation spaceOf(NodeSession session, Acquire acquire, long offset, long lengthBytes) throws RefusedException {
+        Allocation space = memory.at(offset);
+        if (space == null || condemned.contains(space) || isOfAnother(space, session) || !acquire.wholeChunk()
+                && !space.covers(offset, lengthBytes)) {
+            throw new RefusedException(Reason.OUT_OF_BOUNDS, "range " + offset + " of " + lengthBytes
+                    + " bytes lies in no allocation that the session may use");
+        }
+        checkHeapRule(space, acquire);
+        return space;
+    }
+
+    private LeaseTerms termsOf(Acquire acquire, Allocation space, long offset, long lengthBytes) throws RefusedException {
+        long maxTermNanos = options.maxTerm().toNanos();
+        LeaseTerms terms = acquire.wholeChunk() ? LeaseTerms.of(acquire, space.offset(), space.lengthBytes(), maxTermNanos)
+                : LeaseTerms.of(acquire, offset, lengthBytes, maxTermNanos);
+        if (terms.lengthBytes() > leaseBytesMax) {
+            // Before a window is taken: the bind would break the queue pair of the session.
+            throw bad("a lease on " + terms.lengthBytes() + " bytes; the node's device binds windows of at most " + leaseBytesMax
+                    + ": acquire several leases on parts of the range");
+        }
+        return terms;
+    }
+
+    private static void checkForm(Acquire acquire, long offset, long lengthBytes) throws RefusedException {
+        if (offset < 0 || lengthBytes < 1 && !acquire.wholeChunk()) {
+            throw bad("range " + offset + " of " + lengthBytes + " bytes is none");
+        }
+        if (acquire.access() == 0 || (acquire.access() & ~AccessBits.mask(EnumSet.allOf(AccessRight.class))) != 0) {
+            throw bad("access bits 0x" + Integer.toHexString(acquire.access()) + " are none of READ, WRITE and ATOMIC");
+        }
+        if (acquire.unitNanos() < 1 || acquire.units() < 1 || acquire.maxLifeNanos() < 1 || acquire.patienceNanos() < 0) {
+            throw bad("unit " + acquire.unitNanos() + " ns, " + acquire.units() + " units, longest life "
+                    + acquire.maxLifeNanos() + " ns or patience " + acquire.patienceNanos() + " ns is out of range");
+        }
+    }
+
+    private static boolean isOfAnother(Allocation space, NodeSession session) {
+        return space.use() instanceof Use.OfSession && session.memory.get(space.offset()) != space;
+    }
+
+    /// In a heap whoever writes excludes others, and atomics without exclusion are for words that all clients treat so.
+    private static void checkHeapRule(Allocation space, Acquire acquire) throws RefusedException {
+        boolean wantsAtomic = AccessBits.allows(acquire.access(), AccessRight.ATOMIC);
+        boolean allowed = switch (space.use()) {
+            case Use.OfSession _, Use.Named _ -> {
+                if (acquire.wholeChunk()) {
+                    throw new RefusedException(Reason.OUT_OF_BOUNDS, "offset " + acquire.offset() + " lies in no heap");
+                }
+                yield true;
+            }
+            case Use.HeapRoot _ -> !AccessBits.allows(acquire.access(), AccessRight.WRITE);
+            case Use.HeapChunk(NodeHeap _, HeapKind kind) ->
+                !AccessBits.allows(acquire.access(), AccessRight.WRITE) && !(wantsAtomic && kind != HeapKind.INDEX);
+        };
+        if (!allowed && acquire.mode() != LeaseMode.EXCLUSIVE) {
+            throw new RefusedException(Reason.NOT_PERMITTED, "in a heap WRITE, and outside its root and its INDEX chunks ATOMIC, "
+                    + "needs an EXCLUSIVE lease");
+        }
+    }
+
+    // ---- memory of a session
+
+    Reply allocate(NodeSession session, Allocate request) throws RefusedException {
+        permissions.checkMayChange(session, AccessPolicy.Kind.SESSION, "");
+        if (session.memory.size() == NodeSession.ALLOCATIONS_MAX) {
+            throw new RefusedException(Reason.OUT_OF_MEMORY, "the session has " + NodeSession.ALLOCATIONS_MAX
+                    + " allocations; allocate larger ones and divide them");
+        }
+        Allocation space = take(request.bytes(), new Use.OfSession(session.id));
+        session.memory.put(space.offset(), space);
+        return new Allocated(space.offset(), space.lengthBytes());
+    }
+
+    Reply free(NodeSession session, Free request) throws RefusedException {
+        Allocation space = session.memory.get(request.offset());
+        if (space == null) {
+            throw bad("offset " + request.offset() + " is no allocation of this session, or was freed before");
+        }
+        session.memory.remove(space.offset());
+        release(space);
+        return new Done();
+    }
+
+    /// Frees all that a session has allocated; its leases have ended.
+    void freeAll(NodeSession session) {
+        session.memory.values().forEach(this::free);
+        session.memory.clear();
+    }
+
+    // ---- named memory
+
+    Reply identify(NodeSession session, OpenNamed request) throws RefusedException {
+        Named opened = openNamed(session, request);
+        return new Identified(named.get(request.name()).use().allocation(), opened);
+    }
+
+    Named openNamed(NodeSession session, OpenNamed request) throws RefusedException {
+        Allocation space = named.get(request.name());
+        if (space != null) {
+            permissions.checkMayOpen(session, AccessPolicy.Kind.NAMED, request.name());
+            if (request.bytes() != 0 && request.bytes() != space.lengthBytes()) {
+                throw new RefusedException(Reason.NO_SUCH_NAME, "named memory '" + request.name() + "' has "
+                        + space.lengthBytes() + " bytes, not " + request.bytes());
+            }
+            return new Named(space.offset(), space.lengthBytes(), false);
+        }
+        checkName(request.name(), request.create(), named, "named memory");
+        permissions.checkMayChange(session, AccessPolicy.Kind.NAMED, request.name());
+        space = take(request.bytes(), new Use.Named(++lastId, request.name()));
+        namedIds.add(lastId);
+        named.put(request.name(), space);
+        return new Named(space.offset(), space.lengthBytes(), true);
+    }
+
+    Reply freeNamed(NodeSession session, FreeNamed request) throws RefusedException {
+        Allocation space = named.get(request.name());
+        if (space == null) {
+            throw noSuchName("named memory", request.name());
+        }
+        permissions.checkMayChange(session, AccessPolicy.Kind.NAMED, request.name());
+        named.remove(request.name());
+        release(space);
+        return new Done();
+    }
+
+    /// The lease proves that the name still means the memory that the client copied, and that no other holder has changed it since.
+    Reply replaceNamed(NodeSession session, ReplaceNamed request) throws RefusedException {
+        NodeLease lease = session.leases.get(request.lease());
+        if (lease == null || lease.space != named.get(request.rename().name())) {
+            throw new RefusedException(Reason.CONFLICT, "the lease on named memory '" + request.rename().name()
+                    + "' ended before the copy could replace it");
+        }
+        return renameNamed(session, request.rename());
+    }
+
+    Reply renameNamed(NodeSession session, RenameNamed request) throws RefusedException {
+        Allocation space = named.get(request.from());
+        if (space == null) {
+            throw noSuchName("named memory", request.from());
+        }
+        permissions.checkMayChange(session, AccessPolicy.Kind.NAMED, request.from());
+        permissions.checkMayChange(session, AccessPolicy.Kind.NAMED, request.name());
+        if (request.name().isEmpty()) {
+            throw bad("the name of named memory is empty");
+        }
+        named.remove(request.from());
+        Allocation old = named.put(request.name(), space);
+        space.rename(request.name());
+        if (old != null && old != space) {
+            release(old);
+        }
+        return new Done();
+    }
+
+    private static void checkName(String name, boolean create, Map<String, ?> names, String what) throws RefusedException {
+        if (!create) {
+            throw noSuchName(what, name);
+        }
+        if (name.isEmpty()) {
+            throw bad("the name of " + what + " is empty");
+        }
+        if (names.size() == NAMES_MAX) {
+            throw new RefusedException(Reason.OUT_OF_MEMORY, "the node has " + NAMES_MAX + " names of " + what);
+        }
+    }
+
+    private static RefusedException noSuchName(String what, String name) {
+        return new RefusedException(Reason.NO_SUCH_NAME, "there is no " + what + " '" + name + "'");
+    }
+
+    private Allocation take(long bytes, Use use) throws RefusedException {
+        if (bytes < 1) {
+            throw bad(bytes + " bytes of memory were asked for");
+        }
+        Allocation space = memory.allocate(bytes, use);
+        if (space == null) {
+            throw outOfMemory(bytes, 0);
+        }
+        return space;
+    }
+
+    private RefusedException outOfMemory(long bytes, long quarantinedBytes) {
+        return new RefusedException(Reason.OUT_OF_MEMORY, bytes + " bytes were asked for; " + memory.freeBytes() + " are free, "
+                + memory.longestFreeBytes() + " in one piece, and " + quarantinedBytes
+                + " wait for leases to end; raise memoryBytes of the node's NodeOptions");
+    }
+
+    private void release(Allocation space) {
+        namedIds.remove(space.use().allocation());
+        evict.accept(space);
+        free(space);
+    }
+
+    /// Frees memory that all leases have left or are about to.
+    private void free(Allocation space) {
+        if (space.leases().isEmpty()) {
+            memory.free(space);
+        } else {
+            condemned.add(space);
+        }
+    }
+
+    // ---- heaps
+
+    Reply openHeap(NodeSession session, OpenHeap request) throws RefusedException {
+        NodeHeap heap = heapsByName.get(request.name());
+        if (heap != null) {
+            permissions.checkMayOpen(session, AccessPolicy.Kind.HEAP, request.name());
+            if (request.rootBytes() > heap.root().lengthBytes()) {
+                throw new RefusedException(Reason.NO_SUCH_NAME, "the root of heap '" + request.name() + "' has "
+                        + heap.root().lengthBytes() + " bytes, less than " + request.rootBytes());
+            }
+            return new Heap(heap.id(), heap.root().offset(), heap.root().lengthBytes(), false);
+        }
+        checkName(request.name(), request.create(), heapsByName, "heap");
+        permissions.checkMayChange(session, AccessPolicy.Kind.HEAP, request.name());
+        if (request.rootBytes() < 1) {
+            throw bad("a root of " + request.rootBytes() + " bytes was asked for");
+        }
+        heap = NodeHeap.create(++lastId, request.name(), request.rootBytes(), memory);
+        if (heap == null) {
+            throw outOfMemory(request.rootBytes(), 0);
+        }
+        heaps.put(heap.id(), heap);
+        heapsByName.put(heap.name(), heap);
+        return new Heap(heap.id(), heap.root().offset(), heap.root().lengthBytes(), true);
+    }
+
+    Reply allocateExtent(NodeSession session, AllocateExtent request) throws RefusedException {
+        NodeHeap heap = heap(session, request.heap());
+        if (request.minBytes() < 1) {
+            throw bad("an extent of at least " + request.minBytes() + " bytes was asked for");
+        }
+        if (request.minBytes() > EXTENT_MAX_BYTES) {
+            throw bad("an extent of " + request.minBytes() + " bytes was asked for; the largest has " + EXTENT_MAX_BYTES);
+        }
+        Span extent = heap.allocate(request.kind(), request.minBytes(), Math.min(request.preferredBytes(), EXTENT_MAX_BYTES));
+        if (extent == null) {
+            throw outOfMemory(request.minBytes(), heap.quarantinedBytes());
+        }
+        return new Allocated(extent.offset(), extent.lengthBytes());
+    }
+
+    Reply retire(NodeSession session, Retire request) throws RefusedException {
+        String fault = heap(session, request.heap()).retire(request.ranges());
+        if (fault != null) {
+            throw bad(fault);
+        }
+        return new Done();
+    }
+
+    Reply destroyHeap(NodeSession session, DestroyHeap request) throws RefusedException {
+        NodeHeap heap = heapsByName.get(request.name());
+        if (heap == null) {
+            throw noSuchName("heap", request.name());
+        }
+        permissions.checkMayChange(session, AccessPolicy.Kind.HEAP, request.name());
+        return destroy(heap);
+    }
+
+    Reply destroyHeap(NodeSession session, DestroyHeapById request) throws RefusedException {
+        return destroy(heap(session, request.heap()));
+    }
+
+    private Reply destroy(NodeHeap heap) {
+        heapsByName.remove(heap.name());
+        heaps.remove(heap.id());
+        List.copyOf(heap.spaces()).forEach(evict);
+        reclaimable.remove(heap);
+        heap.destroy(this::free);
+        return new Done();
+    }
+
+    private NodeHeap heap(NodeSession session, long id) throws RefusedException {
+        NodeHeap heap = heaps.get(id);
+        if (heap == null) {
+            throw new RefusedException(Reason.NO_SUCH_NAME, "there is no heap " + id + ", or it was destroyed");
+        }
+        permissions.checkMayChange(session, AccessPolicy.Kind.HEAP, heap.name());
+        return heap;
+    }
+
+    /// If a request has a heap grow of which much waits for leases to end, has those expire that exclude nobody, and whose holders can
+    /// acquire others. They end at deadlines that their holders know, who may rely on them until then without using them.
+    void makeRoom(NodeSession session, Request request) {
+        if (!(request instanceof AllocateExtent(long id, HeapKind kind, long minBytes, long preferredBytes)) || kind != HeapKind.DATA
+                || minBytes > memory.bytes()) {
+            return;
+        }
+        NodeHeap heap = heaps.get(id);
+        if (heap == null || !heap.mustGrowFor(kind, minBytes, preferredBytes)) {
+            return;
+        }
+        long tolerated = memory.bytes() / TOLERATED_PART;
+        Set<Long> leases = heap.lacks(kind, minBytes) ? heap.leasesWaitedFor(kind, memory.bytes() / NEEDED_PART, Long.MAX_VALUE)
+                : heap.leasesWaitedFor(kind, tolerated, tolerated * 3 / 4);
+        if (!leases.isEmpty() && permissions.mayChange(session, heap.target())) {
+            LOG.log(Level.DEBUG, "heap {0}: {1} bytes wait for leases, which are not extended any more", heap.name(),
+                    heap.quarantinedBytes());
+            letExpire.accept(leases);
+        }
+    }
+
+    // ---- work that can wait
+
+    /// What was free when a request came, but neither reclaimed nor zeroed: it waits for that, and for nothing that comes after but what
+    /// leases hold up that are about to end.
+    ///
+    /// @param scrubbedBytes as of [NodeMemory#scrubHorizon]
+    /// @param reclaimedBatches as of [NodeHeap#reclaimHorizon], if it is about a heap
+    /// @param expiryNanos until when it waits for leases
+    record Horizon(long scrubbedBytes, long reclaimedBatches, long expiryNanos) {
+    }
+
+    /// How long a request that came now would wait at most.
+    Horizon horizon(Request request) {
+        NodeHeap heap = heapOf(request);
+        return new Horizon(memory.scrubHorizon(), heap == null ? 0 : heap.reclaimHorizon(), clock.getAsLong() + EXPIRY_NANOS);
+    }
+
+    private @Nullable NodeHeap heapOf(Request request) {
+        return request instanceof AllocateExtent extent ? heaps.get(extent.heap()) : null;
+    }
+
+    /// Whether a request that came at a time must wait still.
+    boolean mustWait(Request request, Horizon until) {
+        NodeHeap heap = heapOf(request);
+        boolean isTidy = memory.scrubbedBytes() >= until.scrubbedBytes
+                && (heap == null || heap.reclaimedBatches() >= until.reclaimedBatches);
+        boolean expectsMore = heap != null && heap.expectsMore() && clock.getAsLong() - until.expiryNanos < 0;
+        return (!isTidy || expectsMore) && mustWait(request);
+    }
+
+    /// Whether a request asks for memory that is free, but neither reclaimed nor zeroed yet, so that it is served after some steps of
+    /// [#tidy]; or held up by leases that are about to end.
+    boolean mustWait(Request request) {
+        return switch (request) {
+            case Allocate(long bytes) -> memory.mustWaitFor(bytes);
+            case OpenNamed open -> open.create() && !named.containsKey(open.name()) && memory.mustWaitFor(open.bytes());
+            case Identify(OpenNamed open) -> mustWait(open);
+            case OpenHeap open -> open.create() && !heapsByName.containsKey(open.name()) && memory.mustWaitFor(open.rootBytes());
+            case AllocateExtent(long id, HeapKind kind, long minBytes, long _) -> {
+                NodeHeap heap = heaps.get(id);
+                yield heap != null && minBytes <= memory.bytes()
+                        && (heap.mustWaitFor(kind, minBytes) || heap.lacks(kind, minBytes) && heap.expectsMore());
+            }
+            default -> false;
+        };
+    }
+
+    /// A lease has ended.
+    void leaseEnded(NodeLease lease) {
+        Allocation space = lease.space;
+        if (space.leases().isEmpty() && condemned.remove(space)) {
+            memory.free(space);
+        }
+        @Nullable NodeHeap heap = space.use() instanceof Use.HeapChunk(NodeHeap of, HeapKind _) ? of : null;
+        if (heap != null && heap.leaseEnded(space, lease.id) && !reclaimable.contains(heap)) {
+            reclaimable.add(heap);
+        }
+    }
+
+    /// Does a small step of what waits to be reclaimed and zeroed.
+    ///
+    /// @return whether there is more
+    boolean tidy() {
+        NodeHeap first = reclaimable.peekFirst();
+        if (first != null && !first.reclaim(RECLAIM_STEP)) {
+            reclaimable.removeFirst();
+        }
+        return memory.scrub(SCRUB_STEP_BYTES) || !reclaimable.isEmpty();
+    }
+
+    /// Finishes what [#tidy] would do for heaps, so that what is in quarantine is there for the sake of a lease.
+    void reclaimAll() {
+        reclaimable.forEach(heap -> heap.reclaim(Integer.MAX_VALUE));
+        reclaimable.clear();
+    }
+
+    private static RefusedException bad(String detail) {
+        return new RefusedException(Reason.BAD_REQUEST, detail);
+    }
+}

@@ -1,0 +1,218 @@
+package io.leasehold.lease.internal.node;
+
+import io.leasehold.lease.AccessPolicy;
+import io.leasehold.lease.NodeCounts;
+import io.leasehold.lease.NodeOptions;
+import io.leasehold.lease.NodeReport;
+import io.leasehold.lease.internal.node.fabric.Closer;
+import io.leasehold.lease.internal.node.fabric.Leftovers;
+import io.leasehold.lease.internal.node.fabric.NodeFabric;
+import io.leasehold.lease.internal.node.grant.LeaseCommit;
+import io.leasehold.lease.internal.node.grant.LeaseRegister;
+import io.leasehold.lease.internal.node.grant.NodeSession;
+import io.leasehold.lease.internal.node.memory.Allocation;
+import io.leasehold.lease.internal.node.memory.NodeMemory;
+import io.leasehold.lease.internal.protocol.ControlMessage.Failed;
+import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
+import io.leasehold.lease.internal.time.TimingWheel;
+import io.leasehold.rdma.ConnectionRequest;
+import java.lang.System.Logger.Level;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongSupplier;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/// The parts of a node, put together, and what its control thread does in a turn: takes messages, notices what is due, carries
+/// out what both have queued for the device in one commit, sends the answers, and tidies up if nothing else is to be done.
+public final class NodeControl implements ControlLoop.Turns {
+    // A close does not wait longer for clients to take their last answers.
+    private static final int FAREWELL_POLLS_MAX = 200;
+    private static final long FAREWELL_POLL_NANOS = 1_000_000;
+    /// Between two steps of tidying that nobody waits for, this thread sleeps. When leases end, there may be millions of blocks to reclaim;
+    /// the threads that serve data requests yield, and would hardly run beside one that computes for seconds.
+    private static final long TIDY_PAUSE_NANOS = 150_000;
+
+    private static final System.Logger LOG = System.getLogger(NodeControl.class.getName());
+
+    private final long epoch;
+    private final NodeFabric fabric;
+    private final LongSupplier clock;
+    private final TimingWheel<Runnable> wheel;
+    private final LeaseRegister leases;
+    private final LeaseCommit commit;
+    private final MemoryDesk memory;
+    private final SessionTable sessions;
+    private final NodeReports reports;
+    private final RequestDesk requests;
+    private final ConnectionDesk connections;
+    private final ControlLoop loop;
+    private final Closer closer = new Closer();
+    /// When the next step of tidying is due, if nothing happens before.
+    private long tidyNanos = Long.MAX_VALUE;
+    private final List<Runnable> due = new ArrayList<>();
+
+    /// @param epoch a number that no other run of this node has; not 0
+    /// @param chance unknown to clients
+    public NodeControl(NodeOptions options, long epoch, RandomGenerator chance, NodeFabric fabric) {
+        this.epoch = epoch;
+        this.fabric = fabric;
+        clock = options.clock();
+        wheel = new TimingWheel<>(clock.getAsLong());
+        leases = new LeaseRegister(options, wheel, chance);
+        // Sessions need memory, and memory that is freed needs sessions: the one reference that goes backwards.
+        memory = new MemoryDesk(options, new NodeMemory(fabric.memory(), chance), fabric.leaseBytesMax(), this::evict, this::letExpire);
+        Leftovers leftovers = new Leftovers(wheel, clock);
+        commit = new LeaseCommit(options, leases, fabric, leftovers, memory::leaseEnded);
+        sessions = new SessionTable(options, epoch, fabric, wheel, leases, commit, memory, leftovers, closer, this::tell);
+        loop = new ControlLoop("leasehold-node-" + options.node(), clock, this);
+        reports = new NodeReports(options, epoch, fabric.backing(), sessions, leases, memory);
+        requests = new RequestDesk(options, fabric.backing(), sessions, leases, memory, reports);
+        connections = new ConnectionDesk(fabric, loop, sessions, requests, wheel, clock, closer);
+    }
+
+    private void tell(Runnable task) {
+        loop.tell(task);
+    }
+
+    private void evict(Allocation space) {
+        sessions.evict(space);
+    }
+
+    private void letExpire(Collection<Long> ids) {
+        leases.letExpire(ids);
+        commit.run();
+    }
+
+    /// What tells this run of the node from any other.
+    public long epoch() {
+        return epoch;
+    }
+
+    /// Begins to work.
+    public void start() {
+        fabric.controlCompletions().onCompletion(loop::wake);
+        fabric.device().onAsyncEvent(event -> loop.tell(() -> sessions.mayHaveFailed(event.number())));
+        loop.start();
+    }
+
+    /// Answers a connection request, on a thread of the device.
+    public void onRequest(ConnectionRequest request) {
+        connections.onRequest(request);
+    }
+
+    /// Has the control thread look at the clock.
+    public void tick() {
+        loop.wake();
+    }
+
+    /// Ends everything but the device's objects.
+    ///
+    /// @return whether it has ended in time
+    public boolean stop(long timeoutMillis) {
+        return loop.stop(timeoutMillis);
+    }
+
+    /// Completed when everything has ended but the device's objects; exceptionally, if because of a failure.
+    public CompletableFuture<Void> whenEnded() {
+        return loop.whenEnded();
+    }
+
+    /// Has what was asked for before take effect.
+    public CompletableFuture<Boolean> catchUp() {
+        return loop.ask(this::turn);
+    }
+
+    /// Waits until the connections are closed that have ended.
+    ///
+    /// @return whether they are, in time
+    public boolean awaitClosed(long timeoutMillis) {
+        return closer.awaitIdle(timeoutMillis);
+    }
+
+    /// What is in use.
+    public CompletableFuture<NodeCounts> counts() {
+        return loop.ask(() -> {
+            turn();
+            memory.reclaimAll();
+            NodeMemory space = memory.memory();
+            return new NodeCounts(sessions.all().size(), leases.size(), fabric.backing().inUse(),
+                    sessions.all().stream().mapToInt(session -> session.row.inUse()).sum(), leases.claims(),
+                    space.bytesOf(AccessPolicy.Kind.SESSION), space.bytesOf(AccessPolicy.Kind.NAMED),
+                    space.bytesOf(AccessPolicy.Kind.HEAP), memory.quarantinedBytes(), space.freeBytes(),
+                    fabric.device().resources());
+        });
+    }
+
+    /// What the node tells clients as well.
+    public CompletableFuture<NodeReport> report() {
+        return loop.ask(reports::report);
+    }
+
+    @Override
+    public boolean turn() {
+        boolean more = connections.poll();
+        long now = clock.getAsLong();
+        sessions.looked(more, connections.taken(), now);
+        wheel.expire(now, due);
+        due.forEach(Runnable::run);
+        due.clear();
+        more |= sessions.activateNext();
+        commit.run();
+        connections.flush();
+        boolean untidy = memory.tidy();
+        tidyNanos = untidy ? clock.getAsLong() + TIDY_PAUSE_NANOS : Long.MAX_VALUE;
+        boolean isUrgent = requests.retry();
+        connections.flush();
+        return more || untidy && isUrgent;
+    }
+
+    @Override
+    public long nextNanos() {
+        return Math.min(wheel.nextNanos(), tidyNanos);
+    }
+
+    @Override
+    public void end(@Nullable Throwable failure) {
+        String why = failure == null ? "the node is closing" : "the node has failed";
+        if (failure != null) {
+            // What is half done cannot be relied on: no key opens anything from here on, whatever else fails.
+            sessions.all().forEach(sessions::fence);
+        }
+        attempt("listening", () -> fabric.listener().close());
+        // All are refused before the first session ends: what it held is granted to nobody any more.
+        for (NodeSession session : sessions.all()) {
+            leases.refuseAll(session, null, Reason.UNAVAILABLE, why);
+            for (long requestId : session.replies.unanswered()) {
+                session.answer(requestId, new Failed(Reason.UNAVAILABLE, why));
+            }
+        }
+        for (NodeSession session : List.copyOf(sessions.all())) {
+            if (!attempt("a session", () -> sessions.end(session, why))) {
+                sessions.fence(session);
+            }
+        }
+        connections.leave();
+        connections.flush();
+        for (int i = 0; i < FAREWELL_POLLS_MAX && connections.isSending(); i++) {
+            LockSupport.parkNanos(FAREWELL_POLL_NANOS);
+            connections.poll();
+            connections.flush();
+        }
+        connections.close();
+    }
+
+    /// Has one thing end; what fails must not keep the rest from ending.
+    private static boolean attempt(String what, Runnable ending) {
+        try {
+            ending.run();
+            return true;
+        } catch (RuntimeException | Error e) {
+            LOG.log(Level.WARNING, "a memory node could not end " + what + " in order; the rest ends all the same", e);
+            return false;
+        }
+    }
+}

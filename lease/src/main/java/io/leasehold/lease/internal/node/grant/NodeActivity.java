@@ -1,0 +1,69 @@
+package io.leasehold.lease.internal.node.grant;
+
+import io.leasehold.lease.NodeReport;
+import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
+
+/// Counts what a node does, and tells the flight recorder. For the control thread.
+public final class NodeActivity {
+    private final int node;
+    private long sessionsBegun;
+    private long sessionsSilent;
+    private long grants;
+    private long extensions;
+    private long expiries;
+    private long ends;
+    private long conflicts;
+    private long refusals;
+    private long recoveries;
+
+    NodeActivity(int node) {
+        this.node = node;
+    }
+
+    public void sessionBegan() {
+        sessionsBegun++;
+    }
+
+    public void sessionFellSilent() {
+        sessionsSilent++;
+    }
+
+    void granted(NodeLease lease) {
+        grants++;
+        LeaseEvents.granted(node, lease);
+    }
+
+    /// The lease was due, and its client had extended it.
+    void foundExtended() {
+        extensions++;
+    }
+
+    /// The lease can be extended no more.
+    void ended(NodeLease lease) {
+        if (lease.forced) {
+            ends++;
+        } else {
+            expiries++;
+            LeaseEvents.expired(node, lease);
+        }
+    }
+
+    public void refused(Reason reason, String detail) {
+        if (reason == Reason.CONFLICT) {
+            conflicts++;
+        } else {
+            refusals++;
+        }
+        LeaseEvents.refused(node, reason, detail);
+    }
+
+    /// A session goes on on another data queue pair.
+    public void recovered() {
+        recoveries++;
+    }
+
+    public NodeReport.Activity report() {
+        return new NodeReport.Activity(sessionsBegun, sessionsSilent, grants, extensions, expiries, ends, conflicts, refusals,
+                recoveries);
+    }
+}

@@ -1,0 +1,112 @@
+package io.leasehold.lease.internal.node.grant;
+
+import io.leasehold.lease.internal.node.fabric.DataPath;
+import io.leasehold.lease.internal.node.fabric.Grantee;
+import io.leasehold.lease.internal.node.fabric.Opening;
+import io.leasehold.lease.internal.node.fabric.RevokedKeys;
+import io.leasehold.lease.internal.node.fabric.WordRow;
+import io.leasehold.lease.internal.node.memory.Allocation;
+import io.leasehold.lease.internal.protocol.ControlMessage.Activate;
+import io.leasehold.lease.internal.protocol.ControlMessage.LeaseKey;
+import io.leasehold.lease.internal.protocol.ControlMessage.Reply;
+import io.leasehold.lease.internal.time.TimingWheel.Timer;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/// What a node knows of a session. Touched by the control thread alone.
+public final class NodeSession implements Grantee {
+    /// Most data queue pairs of a session: one in use, and the spare ones that `SessionOptions` allow.
+    public static final int PATHS_MAX = 16;
+    /// How often a session gets another data queue pair, once it has had as many as it may have at a time. A client that breaks one after
+    /// the other, by accesses that are refused, halved the speed of others where it got new ones as fast as it could connect them.
+    public static final long PATH_INTERVAL_NANOS = 2_000_000;
+    /// Most allocations of a session; `NodeMemory` would hold millions of small ones.
+    public static final int ALLOCATIONS_MAX = 1 << 16;
+
+    public final UUID id;
+    public final String principal;
+    public final WordRow row;
+    public final SessionReplies replies = new SessionReplies();
+    /// Its leases that have begun and not ended, by id, oldest first.
+    public final LinkedHashMap<Long, NodeLease> leases = new LinkedHashMap<>();
+    /// Its requests for leases that are not answered.
+    final LinkedHashSet<PendingGrant> grants = new LinkedHashSet<>();
+    /// Its session-bound memory, by offset.
+    public final Map<Long, Allocation> memory = new HashMap<>();
+    public final Timer<Runnable> term;
+    public final RevokedKeys revokedKeys;
+
+    /// Its data queue pairs by index.
+    public final @Nullable DataPath[] paths = new DataPath[PATHS_MAX];
+    /// How often it may connect another.
+    public final Pace connecting;
+    /// How many that it had are being closed; see `Closer`.
+    public int pathsClosing;
+    /// The one that its client uses; windows are bound to it.
+    public @Nullable DataPath active;
+    /// The number of its activation; 0 before the first.
+    public int generation;
+    /// What opens its row of lease words to it.
+    public @Nullable Opening rowOpening;
+    /// The keys of the last activation.
+    public List<LeaseKey> keys = List.of();
+    /// The activation that was asked for last, if it was not carried out yet.
+    public @Nullable AskedActivation asked;
+
+    /// Where answers go, if there is a control queue pair.
+    public @Nullable ControlConnection connection;
+    public long seenNanos;
+    /// How long the node had been away in all when it was seen.
+    public long awayNanos;
+    /// How many completions had been taken when it was found to be silent for too long; -1 if it was not.
+    public long silentSince = -1;
+    public boolean ended;
+
+    /// A request for an activation.
+    public record AskedActivation(long requestId, Activate request) {
+    }
+
+    public NodeSession(UUID id, String principal, WordRow row, LongSupplier clock, Consumer<NodeSession> termOver) {
+        this.id = id;
+        this.principal = principal;
+        this.row = row;
+        connecting = new Pace(PATH_INTERVAL_NANOS, PATHS_MAX, clock.getAsLong());
+        revokedKeys = new RevokedKeys(clock);
+        term = new Timer<>(() -> termOver.accept(this));
+    }
+
+    @Override
+    public WordRow row() {
+        return row;
+    }
+
+    @Override
+    public RevokedKeys revokedKeys() {
+        return revokedKeys;
+    }
+
+    @Override
+    public @Nullable DataPath active() {
+        return active;
+    }
+
+    /// Whether something can be opened to it.
+    @Override
+    public boolean isActive() {
+        return active != null && active.isUsable();
+    }
+
+    /// Answers a request, now or when it is sent again.
+    public void answer(long requestId, Reply reply) {
+        if (replies.answer(requestId, reply) && connection != null) {
+            connection.send(requestId, reply);
+        }
+    }
+}

@@ -1,0 +1,469 @@
+package io.leasehold.lease.internal.protocol;
+
+import io.leasehold.lease.HeapKind;
+import io.leasehold.lease.LeaseBacking;
+import io.leasehold.lease.LeaseMode;
+import io.leasehold.lease.NodeReport;
+import io.leasehold.lease.internal.protocol.ControlMessage.Acquire;
+import io.leasehold.lease.internal.protocol.ControlMessage.AcquireAll;
+import io.leasehold.lease.internal.protocol.ControlMessage.AcquireIn;
+import io.leasehold.lease.internal.protocol.ControlMessage.Activate;
+import io.leasehold.lease.internal.protocol.ControlMessage.Allocate;
+import io.leasehold.lease.internal.protocol.ControlMessage.AllocateExtent;
+import io.leasehold.lease.internal.protocol.ControlMessage.Allocated;
+import io.leasehold.lease.internal.protocol.ControlMessage.Beat;
+import io.leasehold.lease.internal.protocol.ControlMessage.BeatReply;
+import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeap;
+import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeapById;
+import io.leasehold.lease.internal.protocol.ControlMessage.Done;
+import io.leasehold.lease.internal.protocol.ControlMessage.Failed;
+import io.leasehold.lease.internal.protocol.ControlMessage.Free;
+import io.leasehold.lease.internal.protocol.ControlMessage.FreeNamed;
+import io.leasehold.lease.internal.protocol.ControlMessage.Goodbye;
+import io.leasehold.lease.internal.protocol.ControlMessage.Granted;
+import io.leasehold.lease.internal.protocol.ControlMessage.GrantedAll;
+import io.leasehold.lease.internal.protocol.ControlMessage.Heap;
+import io.leasehold.lease.internal.protocol.ControlMessage.Hello;
+import io.leasehold.lease.internal.protocol.ControlMessage.Identified;
+import io.leasehold.lease.internal.protocol.ControlMessage.Identify;
+import io.leasehold.lease.internal.protocol.ControlMessage.Keys;
+import io.leasehold.lease.internal.protocol.ControlMessage.LeaseKey;
+import io.leasehold.lease.internal.protocol.ControlMessage.MoreKeys;
+import io.leasehold.lease.internal.protocol.ControlMessage.Named;
+import io.leasehold.lease.internal.protocol.ControlMessage.OpenHeap;
+import io.leasehold.lease.internal.protocol.ControlMessage.OpenNamed;
+import io.leasehold.lease.internal.protocol.ControlMessage.OtherGrant;
+import io.leasehold.lease.internal.protocol.ControlMessage.Range;
+import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
+import io.leasehold.lease.internal.protocol.ControlMessage.Relinquish;
+import io.leasehold.lease.internal.protocol.ControlMessage.RenameNamed;
+import io.leasehold.lease.internal.protocol.ControlMessage.ReplaceNamed;
+import io.leasehold.lease.internal.protocol.ControlMessage.Report;
+import io.leasehold.lease.internal.protocol.ControlMessage.Reported;
+import io.leasehold.lease.internal.protocol.ControlMessage.Retire;
+import io.leasehold.lease.internal.protocol.ControlMessage.Unprotect;
+import io.leasehold.lease.internal.protocol.ControlMessage.Unprotected;
+import io.leasehold.lease.internal.protocol.ControlMessage.Welcome;
+import java.lang.foreign.MemorySegment;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+
+/// The bytes of [ControlMessage]s. One message is one SEND of up to [#MESSAGE_BYTES] bytes, little-endian, without padding:
+///
+/// ```
+///  0            2        3       4          8                 16
+/// +------------+--------+-------+----------+------------------+-----------------
+/// | "L" version| opcode | flags | length   |   request id     | body …
+/// |  u16       |  u8    | u8, 0 |  u32     |   u64            |
+/// +------------+--------+-------+----------+------------------+-----------------
+/// ```
+///
+/// `length` counts header and body, and is what was received. The body holds the fields of the record in their order: `long` as u64,
+/// `int` as u32, `boolean` as u8 (0 or 1), an enum as its [WireCode] in a u8, a [UUID] as two u64 (the more significant first), text as a
+/// u16 number of bytes and UTF-8, a list as a u16 number of elements and the elements, a record as its fields.
+///
+/// | opcode | request | opcode | reply |
+/// |---|---|---|---|
+/// | 1 | Hello | 129 | Welcome |
+/// | 2 | Activate | 130 | Keys |
+/// | 3 | MoreKeys | 131 | Granted |
+/// | 4 | Acquire | 132 | Done |
+/// | 5 | Relinquish | 133 | BeatReply |
+/// | 6 | Beat | 134 | Allocated |
+/// | 7 | Allocate | 135 | Named |
+/// | 8 | Free | 136 | Heap |
+/// | 9 | OpenNamed | 137 | Unprotected |
+/// | 10 | FreeNamed | 138 | Failed |
+/// | 11 | OpenHeap | 139 | Reported |
+/// | 12 | AllocateExtent | 140 | GrantedAll |
+/// | 13 | Retire | 141 | Identified |
+/// | 14 | DestroyHeap | | |
+/// | 15 | Unprotect | | |
+/// | 16 | Goodbye | | |
+/// | 17 | RenameNamed | | |
+/// | 18 | Report | | |
+/// | 19 | AcquireAll | | |
+/// | 20 | AcquireIn | | |
+/// | 21 | Identify | | |
+/// | 22 | ReplaceNamed | | |
+/// | 23 | DestroyHeapById | | |
+///
+/// A node drops the connection at an unknown opcode, so a client sends requests from 20 on only if the node offers their [Feature].
+public final class ControlCodec {
+    /// Longest message; the size of every send and receive buffer of a control queue pair.
+    public static final int MESSAGE_BYTES = 4096;
+    /// Receives that each side keeps posted on a control queue pair.
+    public static final int RECEIVES = 64;
+    /// Requests that a client may have on the way; fewer than [#RECEIVES], so that the other side always has a receive ready.
+    public static final int REQUESTS_MAX = 32;
+    /// Request ids whose replies the node remembers for each session.
+    public static final int REPLIES_REMEMBERED = 256;
+
+    /// Most keys in one [Keys].
+    public static final int KEYS_MAX = 320;
+    /// Most leases that one [AcquireAll] asks for.
+    public static final int GRANTS_MAX = 128;
+    /// Most leases in one [Relinquish].
+    public static final int LEASES_MAX = 500;
+    /// Most ranges in one [Retire].
+    public static final int RANGES_MAX = 250;
+    /// Longest name or principal, in bytes of UTF-8.
+    static final int NAME_BYTES_MAX = 255;
+    /// How the names of a cluster's catalogue entries begin. A node guards them as it guards heaps.
+    public static final String CATALOGUE_PREFIX = "catalogue/";
+    /// Longest detail of a failure, in bytes of UTF-8.
+    static final int DETAIL_BYTES_MAX = 1024;
+
+    public static final int HEADER_BYTES = 16;
+    private static final int VERSION = 'L' << 8 | 4;
+    private static final int LENGTH_OFFSET = 4;
+
+    private ControlCodec() {
+    }
+
+    /// A message and the id of the request that it is, or answers.
+    public record Frame(long requestId, ControlMessage message) {
+    }
+
+    /// Writes `message` to the start of `into`.
+    ///
+    /// @return its length in bytes
+    /// @throws IllegalArgumentException if a list or a text is longer than the limits above
+    public static int encode(long requestId, ControlMessage message, MemorySegment into) {
+        MessageWriter writer = new MessageWriter(into, 0);
+        writer.u16(VERSION).u8(opcode(message)).u8(0).u32(0).u64(requestId);
+        switch (message) {
+            case ControlMessage.Request request -> writeRequest(request, writer);
+            case ControlMessage.Reply reply -> writeReply(reply, writer);
+        }
+        into.set(MessageWriter.U32, LENGTH_OFFSET, writer.position());
+        return writer.position();
+    }
+
+    /// Reads the message that fills `from`.
+    public static Frame decode(MemorySegment from) throws MalformedMessageException {
+        MessageReader reader = new MessageReader(from, 0);
+        int version = reader.u16();
+        if (version != VERSION) {
+            throw new MalformedMessageException("message starts with 0x" + Integer.toHexString(version) + ", expected 0x"
+                    + Integer.toHexString(VERSION) + ": another version, or no peer of ours");
+        }
+        int opcode = reader.u8();
+        int flags = reader.u8();
+        int length = reader.u32();
+        long requestId = reader.u64();
+        if (flags != 0) {
+            throw new MalformedMessageException("unknown flags 0x" + Integer.toHexString(flags));
+        }
+        if (length != from.byteSize()) {
+            throw new MalformedMessageException("message says " + length + " bytes, but has " + from.byteSize());
+        }
+        ControlMessage message = opcode < Opcode.FIRST_REPLY ? readRequest(opcode, reader) : readReply(opcode, reader);
+        reader.end();
+        return new Frame(requestId, message);
+    }
+
+    /// The detail of a [Failed], cut to what fits.
+    public static String detail(String text) {
+        // A char takes up to 3 bytes; a text that may be too long is cut where it surely fits, and not inside a pair.
+        int max = DETAIL_BYTES_MAX / 3;
+        if (text.length() <= max) {
+            return text;
+        }
+        return text.substring(0, Character.isHighSurrogate(text.charAt(max - 1)) ? max - 1 : max);
+    }
+
+    private static int opcode(ControlMessage message) {
+        return switch (message) {
+            case Hello _ -> Opcode.HELLO;
+            case Activate _ -> Opcode.ACTIVATE;
+            case MoreKeys _ -> Opcode.MORE_KEYS;
+            case Acquire _ -> Opcode.ACQUIRE;
+            case Relinquish _ -> Opcode.RELINQUISH;
+            case Beat _ -> Opcode.BEAT;
+            case Allocate _ -> Opcode.ALLOCATE;
+            case Free _ -> Opcode.FREE;
+            case OpenNamed _ -> Opcode.OPEN_NAMED;
+            case FreeNamed _ -> Opcode.FREE_NAMED;
+            case OpenHeap _ -> Opcode.OPEN_HEAP;
+            case AllocateExtent _ -> Opcode.ALLOCATE_EXTENT;
+            case Retire _ -> Opcode.RETIRE;
+            case DestroyHeap _ -> Opcode.DESTROY_HEAP;
+            case Unprotect _ -> Opcode.UNPROTECT;
+            case Goodbye _ -> Opcode.GOODBYE;
+            case RenameNamed _ -> Opcode.RENAME_NAMED;
+            case Report _ -> Opcode.REPORT;
+            case AcquireAll _ -> Opcode.ACQUIRE_ALL;
+            case AcquireIn _ -> Opcode.ACQUIRE_IN;
+            case Identify _ -> Opcode.IDENTIFY;
+            case ReplaceNamed _ -> Opcode.REPLACE_NAMED;
+            case DestroyHeapById _ -> Opcode.DESTROY_HEAP_BY_ID;
+            case Welcome _ -> Opcode.WELCOME;
+            case Keys _ -> Opcode.KEYS;
+            case Granted _ -> Opcode.GRANTED;
+            case Done _ -> Opcode.DONE;
+            case BeatReply _ -> Opcode.BEAT_REPLY;
+            case Allocated _ -> Opcode.ALLOCATED;
+            case Named _ -> Opcode.NAMED;
+            case Heap _ -> Opcode.HEAP;
+            case Unprotected _ -> Opcode.UNPROTECTED;
+            case Failed _ -> Opcode.FAILED;
+            case Reported _ -> Opcode.REPORTED;
+            case GrantedAll _ -> Opcode.GRANTED_ALL;
+            case Identified _ -> Opcode.IDENTIFIED;
+        };
+    }
+
+    private static void writeRequest(ControlMessage.Request request, MessageWriter writer) {
+        switch (request) {
+            case Hello(UUID session, String principal, long epoch) -> writer.u64(session.getMostSignificantBits())
+                    .u64(session.getLeastSignificantBits()).text(principal, NAME_BYTES_MAX).u64(epoch);
+            case Activate(int index, int generation) -> writer.u32(index).u32(generation);
+            case MoreKeys(int generation, int from) -> writer.u32(generation).u32(from);
+            case Acquire acquire -> writeAcquire(acquire, writer);
+            case AcquireAll(Acquire first, List<Range> others) -> {
+                writeAcquire(first, writer);
+                writeRanges(others, GRANTS_MAX - 1, writer);
+            }
+            case Relinquish(List<Long> leases) -> {
+                writer.count(leases.size(), LEASES_MAX, "leases");
+                leases.forEach(writer::u64);
+            }
+            case Beat(long clientNanos) -> writer.u64(clientNanos);
+            case Allocate(long bytes) -> writer.u64(bytes);
+            case Free(long offset) -> writer.u64(offset);
+            case OpenNamed(String name, long bytes, boolean create) ->
+                writer.text(name, NAME_BYTES_MAX).u64(bytes).bool(create);
+            case FreeNamed(String name) -> writer.text(name, NAME_BYTES_MAX);
+            case OpenHeap(String name, long bytes, boolean create) ->
+                writer.text(name, NAME_BYTES_MAX).u64(bytes).bool(create);
+            case AllocateExtent(long heap, HeapKind kind, long min, long preferred) ->
+                writer.u64(heap).u8(WireCode.of(kind)).u64(min).u64(preferred);
+            case Retire(long heap, List<Range> ranges) -> writeRanges(ranges, RANGES_MAX, writer.u64(heap));
+            case DestroyHeap(String name) -> writer.text(name, NAME_BYTES_MAX);
+            case Unprotect() -> { }
+            case Goodbye() -> { }
+            case RenameNamed(String from, String name) -> writer.text(from, NAME_BYTES_MAX).text(name, NAME_BYTES_MAX);
+            case Report() -> { }
+            case AcquireIn(long allocation, Acquire first, List<Range> others) ->
+                writeRequest(new AcquireAll(first, others), writer.u64(allocation));
+            case Identify(OpenNamed open) -> writeRequest(open, writer);
+            case ReplaceNamed(RenameNamed rename, long lease) -> {
+                writeRequest(rename, writer);
+                writer.u64(lease);
+            }
+            case DestroyHeapById(long heap) -> writer.u64(heap);
+        }
+    }
+
+    private static void writeAcquire(Acquire acquire, MessageWriter writer) {
+        writer.u64(acquire.offset()).u64(acquire.lengthBytes()).u32(acquire.access()).u8(WireCode.of(acquire.mode()))
+                .u64(acquire.unitNanos()).u32(acquire.units()).u64(acquire.maxLifeNanos()).u64(acquire.patienceNanos())
+                .bool(acquire.wholeChunk());
+    }
+
+    private static void writeRanges(List<Range> ranges, int max, MessageWriter writer) {
+        writer.count(ranges.size(), max, "ranges");
+        for (Range range : ranges) {
+            writer.u64(range.offset()).u64(range.lengthBytes());
+        }
+    }
+
+    private static void writeGranted(Granted granted, MessageWriter writer) {
+        writer.u64(granted.lease()).u64(granted.offset()).u64(granted.lengthBytes()).u32(granted.key()).u32(granted.generation())
+                .u32(granted.word()).u32(granted.era()).u64(granted.beginNanos()).u64(granted.unitNanos()).u32(granted.units())
+                .u64(granted.endNanos()).u64(granted.nodeNanos());
+    }
+
+    private static void writeReply(ControlMessage.Reply reply, MessageWriter writer) {
+        switch (reply) {
+            case Welcome welcome -> writer.u64(welcome.nodeEpoch()).u32(welcome.node()).u64(welcome.sessionTermNanos())
+                    .u64(welcome.maxTermNanos()).u64(welcome.dataAddress()).u64(welcome.dataBytes()).u64(welcome.wordRowAddress())
+                    .u32(welcome.words()).bool(welcome.unprotectedAllowed()).u8(WireCode.of(welcome.backing()))
+                    .u64(welcome.nodeNanos());
+            case Keys(int wordKey, int generation, int total, int from, List<LeaseKey> keys) -> {
+                writer.u32(wordKey).u32(generation).u32(total).u32(from).count(keys.size(), KEYS_MAX, "keys");
+                keys.forEach(key -> writer.u64(key.lease()).u32(key.key()));
+            }
+            case Granted granted -> writeGranted(granted, writer);
+            case GrantedAll(Granted first, List<OtherGrant> others) -> {
+                writeGranted(first, writer);
+                writer.count(others.size(), GRANTS_MAX - 1, "leases");
+                for (OtherGrant other : others) {
+                    writer.u64(other.lease()).u32(other.key()).u32(other.word()).u32(other.era()).u64(other.beginNanos());
+                }
+            }
+            case Done() -> { }
+            case BeatReply(long client, long arrived, long left) -> writer.u64(client).u64(arrived).u64(left);
+            case Allocated(long offset, long bytes) -> writer.u64(offset).u64(bytes);
+            case Named(long offset, long bytes, boolean created) -> writer.u64(offset).u64(bytes).bool(created);
+            case Heap(long heap, long root, long bytes, boolean created) ->
+                writer.u64(heap).u64(root).u64(bytes).bool(created);
+            case Unprotected(int key) -> writer.u32(key);
+            case Failed(Reason reason, String detail) -> writer.u8(WireCode.of(reason)).text(detail, DETAIL_BYTES_MAX);
+            case Reported(NodeReport report) -> writeReport(report, writer);
+            case Identified(long allocation, Named named) -> writeReply(named, writer.u64(allocation));
+        }
+    }
+
+    private static void writeReport(NodeReport report, MessageWriter writer) {
+        writer.u32(report.node()).u64(report.epoch()).u64(report.uptimeNanos()).u8(WireCode.of(report.backing()));
+        NodeReport.Memory memory = report.memory();
+        writer.u64(memory.totalBytes()).u64(memory.sessionBytes()).u64(memory.namedBytes()).u64(memory.heapBytes())
+                .u64(memory.quarantinedBytes()).u64(memory.freeBytes());
+        NodeReport.InUse inUse = report.inUse();
+        writer.u32(inUse.sessions()).u32(inUse.sessionsMax()).u32(inUse.leases()).u32(inUse.leasesMax()).u32(inUse.keys())
+                .u32(inUse.ranges());
+        NodeReport.Activity activity = report.activity();
+        writer.u64(activity.sessionsBegun()).u64(activity.sessionsSilent()).u64(activity.grants()).u64(activity.extensions())
+                .u64(activity.expiries()).u64(activity.ends()).u64(activity.conflicts()).u64(activity.refusals())
+                .u64(activity.recoveries());
+    }
+
+    private static NodeReport readReport(MessageReader in) throws MalformedMessageException {
+        return new NodeReport(in.u32(), in.u64(), in.u64(), in.oneOf(LeaseBacking.values(), WireCode::of),
+                new NodeReport.Memory(in.u64(), in.u64(), in.u64(), in.u64(), in.u64(), in.u64()),
+                new NodeReport.InUse(in.u32(), in.u32(), in.u32(), in.u32(), in.u32(), in.u32()),
+                new NodeReport.Activity(in.u64(), in.u64(), in.u64(), in.u64(), in.u64(), in.u64(), in.u64(), in.u64(), in.u64()));
+    }
+
+    private static ControlMessage readRequest(int opcode, MessageReader in) throws MalformedMessageException {
+        return switch (opcode) {
+            case Opcode.HELLO -> new Hello(new UUID(in.u64(), in.u64()), in.text(NAME_BYTES_MAX), in.u64());
+            case Opcode.ACTIVATE -> new Activate(in.u32(), in.u32());
+            case Opcode.MORE_KEYS -> new MoreKeys(in.u32(), in.u32());
+            case Opcode.ACQUIRE -> readAcquire(in);
+            case Opcode.ACQUIRE_ALL -> new AcquireAll(readAcquire(in), readRanges(GRANTS_MAX - 1, in));
+            case Opcode.RELINQUISH -> {
+                int count = in.count(LEASES_MAX, "leases");
+                List<Long> leases = new ArrayList<>(count);
+                for (int i = 0; i < count; i++) {
+                    leases.add(in.u64());
+                }
+                yield new Relinquish(leases);
+            }
+            case Opcode.BEAT -> new Beat(in.u64());
+            case Opcode.ALLOCATE -> new Allocate(in.u64());
+            case Opcode.FREE -> new Free(in.u64());
+            case Opcode.OPEN_NAMED -> new OpenNamed(in.text(NAME_BYTES_MAX), in.u64(), in.bool());
+            case Opcode.FREE_NAMED -> new FreeNamed(in.text(NAME_BYTES_MAX));
+            case Opcode.OPEN_HEAP -> new OpenHeap(in.text(NAME_BYTES_MAX), in.u64(), in.bool());
+            case Opcode.ALLOCATE_EXTENT -> new AllocateExtent(in.u64(), in.oneOf(HeapKind.values(), WireCode::of), in.u64(), in.u64());
+            case Opcode.RETIRE -> new Retire(in.u64(), readRanges(RANGES_MAX, in));
+            case Opcode.DESTROY_HEAP -> new DestroyHeap(in.text(NAME_BYTES_MAX));
+            case Opcode.UNPROTECT -> new Unprotect();
+            case Opcode.GOODBYE -> new Goodbye();
+            case Opcode.RENAME_NAMED -> new RenameNamed(in.text(NAME_BYTES_MAX), in.text(NAME_BYTES_MAX));
+            case Opcode.REPORT -> new Report();
+            case Opcode.ACQUIRE_IN -> new AcquireIn(in.u64(), readAcquire(in), readRanges(GRANTS_MAX - 1, in));
+            case Opcode.IDENTIFY -> new Identify((OpenNamed) readRequest(Opcode.OPEN_NAMED, in));
+            case Opcode.REPLACE_NAMED -> new ReplaceNamed((RenameNamed) readRequest(Opcode.RENAME_NAMED, in), in.u64());
+            case Opcode.DESTROY_HEAP_BY_ID -> new DestroyHeapById(in.u64());
+            default -> throw new MalformedMessageException("unknown opcode " + opcode);
+        };
+    }
+
+    private static Acquire readAcquire(MessageReader in) throws MalformedMessageException {
+        return new Acquire(in.u64(), in.u64(), in.u32(), in.oneOf(LeaseMode.values(), WireCode::of), in.u64(), in.u32(), in.u64(), in.u64(),
+                in.bool());
+    }
+
+    private static List<Range> readRanges(int max, MessageReader in) throws MalformedMessageException {
+        int count = in.count(max, "ranges");
+        List<Range> ranges = new ArrayList<>(count);
+        for (int i = 0; i < count; i++) {
+            ranges.add(new Range(in.u64(), in.u64()));
+        }
+        return ranges;
+    }
+
+    private static Granted readGranted(MessageReader in) throws MalformedMessageException {
+        return new Granted(in.u64(), in.u64(), in.u64(), in.u32(), in.u32(), in.u32(), in.u32(), in.u64(), in.u64(), in.u32(),
+                in.u64(), in.u64());
+    }
+
+    private static ControlMessage readReply(int opcode, MessageReader in) throws MalformedMessageException {
+        return switch (opcode) {
+            case Opcode.WELCOME -> new Welcome(in.u64(), in.u32(), in.u64(), in.u64(), in.u64(), in.u64(), in.u64(), in.u32(),
+                    in.bool(), in.oneOf(LeaseBacking.values(), WireCode::of), in.u64());
+            case Opcode.KEYS -> {
+                int wordKey = in.u32();
+                int generation = in.u32();
+                int total = in.u32();
+                int from = in.u32();
+                int count = in.count(KEYS_MAX, "keys");
+                List<LeaseKey> keys = new ArrayList<>(count);
+                for (int i = 0; i < count; i++) {
+                    keys.add(new LeaseKey(in.u64(), in.u32()));
+                }
+                yield new Keys(wordKey, generation, total, from, keys);
+            }
+            case Opcode.GRANTED -> readGranted(in);
+            case Opcode.GRANTED_ALL -> {
+                Granted first = readGranted(in);
+                int count = in.count(GRANTS_MAX - 1, "leases");
+                List<OtherGrant> others = new ArrayList<>(count);
+                for (int i = 0; i < count; i++) {
+                    others.add(new OtherGrant(in.u64(), in.u32(), in.u32(), in.u32(), in.u64()));
+                }
+                yield new GrantedAll(first, others);
+            }
+            case Opcode.DONE -> new Done();
+            case Opcode.BEAT_REPLY -> new BeatReply(in.u64(), in.u64(), in.u64());
+            case Opcode.ALLOCATED -> new Allocated(in.u64(), in.u64());
+            case Opcode.NAMED -> new Named(in.u64(), in.u64(), in.bool());
+            case Opcode.HEAP -> new Heap(in.u64(), in.u64(), in.u64(), in.bool());
+            case Opcode.UNPROTECTED -> new Unprotected(in.u32());
+            case Opcode.FAILED -> new Failed(in.oneOf(Reason.values(), WireCode::of), in.text(DETAIL_BYTES_MAX));
+            case Opcode.REPORTED -> new Reported(readReport(in));
+            case Opcode.IDENTIFIED -> new Identified(in.u64(), (Named) readReply(Opcode.NAMED, in));
+            default -> throw new MalformedMessageException("unknown opcode " + opcode);
+        };
+    }
+
+    /// The table above.
+    private static final class Opcode {
+        static final int HELLO = 1;
+        static final int ACTIVATE = 2;
+        static final int MORE_KEYS = 3;
+        static final int ACQUIRE = 4;
+        static final int RELINQUISH = 5;
+        static final int BEAT = 6;
+        static final int ALLOCATE = 7;
+        static final int FREE = 8;
+        static final int OPEN_NAMED = 9;
+        static final int FREE_NAMED = 10;
+        static final int OPEN_HEAP = 11;
+        static final int ALLOCATE_EXTENT = 12;
+        static final int RETIRE = 13;
+        static final int DESTROY_HEAP = 14;
+        static final int UNPROTECT = 15;
+        static final int GOODBYE = 16;
+        static final int RENAME_NAMED = 17;
+        static final int REPORT = 18;
+        static final int ACQUIRE_ALL = 19;
+        static final int ACQUIRE_IN = 20;
+        static final int IDENTIFY = 21;
+        static final int REPLACE_NAMED = 22;
+        static final int DESTROY_HEAP_BY_ID = 23;
+
+        static final int FIRST_REPLY = 128;
+        static final int WELCOME = 129;
+        static final int KEYS = 130;
+        static final int GRANTED = 131;
+        static final int DONE = 132;
+        static final int BEAT_REPLY = 133;
+        static final int ALLOCATED = 134;
+        static final int NAMED = 135;
+        static final int HEAP = 136;
+        static final int UNPROTECTED = 137;
+        static final int FAILED = 138;
+        static final int REPORTED = 139;
+        static final int GRANTED_ALL = 140;
+        static final int IDENTIFIED = 141;
+
+        private Opcode() {
+        }
+    }
+}

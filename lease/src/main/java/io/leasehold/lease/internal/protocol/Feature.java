@@ -1,0 +1,37 @@
+package io.leasehold.lease.internal.protocol;
+
+import java.util.BitSet;
+import java.util.EnumSet;
+import java.util.Set;
+
+/// An addition to control protocol 4 that a node may offer.
+///
+/// The node lists its features in the private data with which it accepts a control queue pair: a little-endian bit set of any length.
+/// That costs no round trip. A node without features sends no bytes, and a client ignores the bits that it does not know.
+public enum Feature {
+    /// Requests can name the allocation that they mean, and the node refuses a mismatch.
+    IDENTITY(0);
+
+    private final int bit;
+
+    Feature(int bit) {
+        this.bit = bit;
+    }
+
+    /// The private data that offers every feature.
+    public static byte[] encodeAll() {
+        BitSet bits = new BitSet();
+        for (Feature feature : values()) {
+            bits.set(feature.bit);
+        }
+        return bits.toByteArray();
+    }
+
+    /// The features that a node offers by `privateData`.
+    public static Set<Feature> decode(byte[] privateData) {
+        BitSet bits = BitSet.valueOf(privateData);
+        Set<Feature> offered = EnumSet.allOf(Feature.class);
+        offered.removeIf(feature -> !bits.get(feature.bit));
+        return offered;
+    }
+}

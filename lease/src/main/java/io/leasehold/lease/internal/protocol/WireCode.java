@@ -1,0 +1,58 @@
+package io.leasehold.lease.internal.protocol;
+
+import io.leasehold.lease.HeapKind;
+import io.leasehold.lease.LeaseBacking;
+import io.leasehold.lease.LeaseMode;
+import io.leasehold.lease.internal.protocol.ConnectionHello.Role;
+import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
+
+/// The byte that stands for each enum constant in the control protocol. Peers of other versions rely on it, so a code never changes.
+final class WireCode {
+    private WireCode() {
+    }
+
+    static int of(Role role) {
+        return switch (role) {
+            case CONTROL -> 0;
+            case DATA -> 1;
+        };
+    }
+
+    static int of(LeaseMode mode) {
+        return switch (mode) {
+            case SHARED -> 0;
+            case EXCLUSIVE -> 1;
+            case UNCHECKED -> 2;
+        };
+    }
+
+    static int of(HeapKind kind) {
+        return switch (kind) {
+            case INDEX -> 0;
+            case DATA -> 1;
+        };
+    }
+
+    static int of(LeaseBacking backing) {
+        return switch (backing) {
+            case WINDOW -> 0;
+            case REGION -> 1;
+        };
+    }
+
+    static int of(Reason reason) {
+        return switch (reason) {
+            case CONFLICT -> 0;
+            case OUT_OF_WINDOWS -> 1;
+            case OUT_OF_WORDS -> 2;
+            case OUT_OF_MEMORY -> 3;
+            case OUT_OF_SESSIONS -> 4;
+            case OUT_OF_BOUNDS -> 5;
+            case NOT_PERMITTED -> 6;
+            case NO_SUCH_NAME -> 7;
+            case SESSION_ENDED -> 8;
+            case UNAVAILABLE -> 9;
+            case BAD_REQUEST -> 10;
+        };
+    }
+}

@@ -1,9 +1,0 @@
-package io.leasehold.lease;
-
-/// P1 to P13 on the local link.
-final class LocalLeaseProperties implements LeaseContract {
-    @Override
-    public Fabric fabric() {
-        return Fabric.LOCAL;
-    }
-}

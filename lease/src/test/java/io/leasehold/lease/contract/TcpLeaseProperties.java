@@ -1,0 +1,12 @@
+package io.leasehold.lease.contract;
+
+import net.jqwik.api.PropertyDefaults;
+
+/// P1 to P13 over TCP.
+@PropertyDefaults(tries = 300)
+final class TcpLeaseProperties implements LeaseContract {
+    @Override
+    public Fabric fabric() {
+        return Fabric.TCP;
+    }
+}

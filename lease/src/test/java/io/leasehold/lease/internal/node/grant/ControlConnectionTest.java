@@ -1,0 +1,140 @@
+package io.leasehold.lease.internal.node.grant;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.leasehold.lease.internal.protocol.ControlCodec;
+import io.leasehold.lease.internal.protocol.ControlMessage.Done;
+import io.leasehold.rdma.AccessFlag;
+import io.leasehold.rdma.CompletionQueue;
+import io.leasehold.rdma.DeviceOptions;
+import io.leasehold.rdma.MemoryRegion;
+import io.leasehold.rdma.ProtectionDomain;
+import io.leasehold.rdma.QueuePair;
+import io.leasehold.rdma.QueuePairOptions;
+import io.leasehold.rdma.RdmaDevice;
+import io.leasehold.rdma.WorkCompletion;
+import java.lang.foreign.Arena;
+import java.time.Duration;
+import java.util.EnumSet;
+import java.util.UUID;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/// Which answers complete at the node: each completion wakes its control thread.
+@Timeout(20)
+final class ControlConnectionTest {
+    private static final int ANSWERS = 1_000;
+    private static final Duration PATIENCE = Duration.ofSeconds(10);
+
+    private final RdmaDevice device = RdmaDevice.open(DeviceOptions.soft());
+    private final ProtectionDomain domain = device.allocateProtectionDomain();
+    private final CompletionQueue completions = device.createCompletionQueue(ControlConnection.COMPLETIONS_MAX);
+    private final CompletionQueue received = device.createCompletionQueue(ANSWERS);
+    private final Arena arena = Arena.ofShared();
+    private final MemoryRegion buffer = domain.register(arena.allocate(ControlCodec.MESSAGE_BYTES), EnumSet.of(AccessFlag.LOCAL_WRITE));
+    private final QueuePair peer = domain.createQueuePair(QueuePairOptions.of(received, received).withDepth(1, ANSWERS));
+    private final ControlConnection connection = new ControlConnection(1, new UUID(0, 1), _ -> { }, domain, completions);
+    private final WorkCompletion completion = new WorkCompletion();
+
+    ControlConnectionTest() {
+        QueuePair own = connection.queuePair();
+        peer.toInit();
+        own.toReadyToReceive(peer.address());
+        peer.toReadyToReceive(own.address());
+        own.toReadyToSend(PATIENCE);
+        peer.toReadyToSend(PATIENCE);
+    }
+
+    @AfterEach
+    void close() {
+        connection.close();
+        peer.close();
+        buffer.close();
+        completions.close();
+        received.close();
+        domain.close();
+        device.close();
+        arena.close();
+    }
+
+    private void takeAnswers(int count) {
+        for (int i = 0; i < count; i++) {
+            peer.postReceive(i, buffer, 0, ControlCodec.MESSAGE_BYTES);
+        }
+    }
+
+    private void answer(int count) {
+        for (int i = 0; i < count; i++) {
+            connection.send(i, new Done());
+        }
+        connection.flush();
+    }
+
+    /// Takes what has completed at the node.
+    private int sent() {
+        int count = 0;
+        while (completions.poll(completion)) {
+            assertThat(completion.succeeded()).isTrue();
+            connection.sent(completion.id());
+            count++;
+        }
+        return count;
+    }
+
+    private int arrived() {
+        int count = 0;
+        while (received.poll(completion)) {
+            count++;
+        }
+        return count;
+    }
+
+    @Test
+    void oneAnswerInSixteenCompletes() {
+        takeAnswers(ANSWERS);
+        int sent = 0;
+        for (int i = 0; i < ANSWERS; i++) {
+            answer(1);
+            sent += sent();
+        }
+        assertThat(arrived()).isEqualTo(ANSWERS);
+        assertThat(sent).isEqualTo(ANSWERS / 16);
+    }
+
+    @Test
+    void answersThatFindNoBufferLeaveLater() {
+        takeAnswers(ANSWERS);
+        answer(100);
+        int arrived = arrived();
+        assertThat(arrived).isEqualTo(32);
+        while (sent() > 0) {
+            connection.flush();
+            arrived += arrived();
+        }
+        assertThat(arrived).isEqualTo(100);
+    }
+
+    @Test
+    void theLastAnswerOfOneThatIsToGoCompletes() {
+        takeAnswers(ANSWERS);
+        connection.send(0, new Done());
+        connection.leave();
+        connection.flush();
+        assertThat(connection.hasSentAll()).isFalse();
+        assertThat(sent()).isOne();
+        assertThat(connection.hasSentAll()).isTrue();
+        assertThat(arrived()).isOne();
+    }
+
+    @Test
+    void oneThatIsToGoFindsOutWhetherEarlierAnswersAreOut() {
+        takeAnswers(ANSWERS);
+        answer(3);
+        assertThat(sent()).isZero();
+        connection.leave();
+        connection.flush();
+        assertThat(sent()).isOne();
+        assertThat(connection.hasSentAll()).isTrue();
+    }
+}

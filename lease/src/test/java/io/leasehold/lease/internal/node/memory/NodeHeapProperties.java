@@ -1,0 +1,313 @@
+package io.leasehold.lease.internal.node.memory;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.leasehold.lease.AccessPolicy;
+import io.leasehold.lease.HeapKind;
+import io.leasehold.lease.internal.node.memory.Allocation.Use;
+import io.leasehold.lease.internal.node.memory.FreeRanges.Span;
+import io.leasehold.lease.internal.protocol.ControlMessage.Range;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import net.jqwik.api.Example;
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
+
+/// Extents, retirement and quarantine against one table entry for each granule.
+final class NodeHeapProperties {
+    private static final int GRANULE = NodeMemory.GRANULE_BYTES;
+
+    /// What the model knows: each granule that is not free, and who may still see it.
+    private static final class Model {
+        final Map<Long, Set<Long>> quarantined = new HashMap<>();
+        final TreeMap<Long, Long> extents = new TreeMap<>();
+        final Map<Long, Leased> leases = new TreeMap<>();
+
+        record Leased(Allocation space, long start, long end) {
+        }
+
+        Set<Long> seenBy(long granule) {
+            Set<Long> ids = new HashSet<>();
+            leases.forEach((id, leased) -> {
+                if (leased.start < granule + GRANULE && granule < leased.end) {
+                    ids.add(id);
+                }
+            });
+            return ids;
+        }
+    }
+
+    @Property(tries = 200)
+    void whatALeaseCanSeeIsNotHandedOutAgain(@ForAll long seed) {
+        Random random = new Random(seed);
+        try (Arena arena = Arena.ofConfined()) {
+            NodeMemory memory = new NodeMemory(arena.allocate(1 << 20), new Random(7));
+            NodeHeap heap = Objects.requireNonNull(NodeHeap.create(1, "heap", 128, memory));
+            Model model = new Model();
+            long nextLease = 1;
+            for (int step = 0; step < 300; step++) {
+                switch (random.nextInt(6)) {
+                    case 0, 1 -> allocate(heap, model, random);
+                    case 2, 3 -> retire(heap, memory, model, random);
+                    case 4 -> lease(heap, model, random, nextLease++);
+                    default -> endLease(heap, model, random);
+                }
+                heap.reclaim(random.nextInt(4));
+                assertThat(heap.quarantinedBytes()).isGreaterThanOrEqualTo((long) model.quarantined.size() * GRANULE);
+                assertThat(memory.bytesOf(AccessPolicy.Kind.HEAP) + memory.freeBytes()).isEqualTo(memory.bytes());
+            }
+            endAll(heap, memory, model);
+        }
+    }
+
+    private static void allocate(NodeHeap heap, Model model, Random random) {
+        HeapKind kind = HeapKind.values()[random.nextInt(2)];
+        long min = 1 + random.nextInt(20_000);
+        long preferred = random.nextInt(100_000);
+        Span span = heap.allocate(kind, min, preferred);
+        if (span == null) {
+            return;
+        }
+        assertThat(span.lengthBytes()).isBetween(min, Math.max(min, preferred) + GRANULE - 1);
+        assertThat((span.offset() | span.lengthBytes()) % GRANULE).isZero();
+        forEachGranule(span.offset(), span.lengthBytes(), granule -> {
+            assertThat(model.quarantined).as("a lease may still see it").doesNotContainKey(granule);
+            Map.Entry<Long, Long> before = model.extents.floorEntry(granule);
+            assertThat(before != null && before.getValue() > granule).as("allocated twice").isFalse();
+        });
+        assertThat(heap.spaces()).anyMatch(space -> space.covers(span.offset(), span.lengthBytes())
+                && space.use() instanceof Use.HeapChunk(NodeHeap _, HeapKind ofChunk) && ofChunk == kind);
+        model.extents.put(span.offset(), span.offset() + span.lengthBytes());
+    }
+
+    private static void retire(NodeHeap heap, NodeMemory memory, Model model, Random random) {
+        if (model.extents.isEmpty()) {
+            return;
+        }
+        long first = new ArrayList<>(model.extents.keySet()).get(random.nextInt(model.extents.size()));
+        long last = Objects.requireNonNull(model.extents.get(first));
+        long start = first + random.nextLong((last - first) / GRANULE) * GRANULE;
+        long end = start + (1 + random.nextLong((last - start) / GRANULE)) * GRANULE;
+        Range range = new Range(start, end - start);
+        assertThat(heap.retire(List.of(range, range))).as("twice in one request").isNotNull();
+        assertThat(heap.retire(List.of(range, new Range(end, 64L << 40)))).as("one of two is wrong").isNotNull();
+        assertThat(heap.retire(List.of(range))).isNull();
+        assertThat(heap.retire(List.of(range))).as("a second time").isNotNull();
+        model.extents.remove(first);
+        if (start > first) {
+            model.extents.put(first, start);
+        }
+        if (end < last) {
+            model.extents.put(end, last);
+        }
+        forEachGranule(start, end - start, granule -> {
+            Set<Long> seenBy = model.seenBy(granule);
+            if (!seenBy.isEmpty()) {
+                model.quarantined.put(granule, seenBy);
+            }
+        });
+    }
+
+    private static void lease(NodeHeap heap, Model model, Random random, long id) {
+        Allocation space = heap.spaces().get(random.nextInt(heap.spaces().size()));
+        long start = space.offset();
+        long end = start + space.lengthBytes();
+        if (random.nextBoolean()) {
+            start += random.nextLong(space.lengthBytes());
+            end = start + 1 + random.nextLong(Math.min(end - start, 10_000));
+        }
+        space.leaseBegins(id, start, end);
+        model.leases.put(id, new Model.Leased(space, start, end));
+    }
+
+    private static void endLease(NodeHeap heap, Model model, Random random) {
+        if (!model.leases.isEmpty()) {
+            List<Long> ids = new ArrayList<>(model.leases.keySet());
+            end(heap, model, ids.get(random.nextInt(ids.size())));
+        }
+    }
+
+    private static void end(NodeHeap heap, Model model, long id) {
+        Allocation space = Objects.requireNonNull(model.leases.remove(id)).space;
+        space.leaseEnds(id);
+        heap.leaseEnded(space, id);
+        model.quarantined.values().forEach(seenBy -> seenBy.remove(id));
+        model.quarantined.values().removeIf(Set::isEmpty);
+    }
+
+    private static void endAll(NodeHeap heap, NodeMemory memory, Model model) {
+        new ArrayList<>(model.leases.keySet()).forEach(id -> end(heap, model, id));
+        heap.reclaim(Integer.MAX_VALUE);
+        assertThat(heap.quarantinedBytes()).isZero();
+        model.extents.forEach((start, end) -> assertThat(heap.retire(List.of(new Range(start, end - start)))).isNull());
+        heap.destroy(memory::free);
+        assertThat(memory.freeBytes()).isEqualTo(memory.bytes());
+        memory.scrub(Long.MAX_VALUE);
+        assertThat(memory.longestFreeBytes()).isEqualTo(memory.bytes());
+    }
+
+    private static void forEachGranule(long offset, long lengthBytes, java.util.function.LongConsumer seen) {
+        for (long at = offset; at < offset + lengthBytes; at += GRANULE) {
+            seen.accept(at);
+        }
+    }
+
+    @Example
+    void retirementsOfAHundredThousandBlocksAreOneBatch() {
+        assertThat(stepsToReclaim(IntStream.range(0, 50_000).map(i -> 2 * i))).as("every second one").isEqualTo(196);
+    }
+
+    @Example
+    void whatLiesSideBySideIsReclaimedAtOnce() {
+        List<Integer> order = new ArrayList<>(IntStream.range(0, 100_000).boxed().toList());
+        Collections.shuffle(order, new Random(1));
+        assertThat(stepsToReclaim(order.stream().mapToInt(Integer::intValue))).isEqualTo(1);
+        assertThat(stepsToReclaim(order.stream().mapToInt(Integer::intValue).filter(i -> i < 1000))).as("few").isEqualTo(1);
+    }
+
+    /// As where a client goes on to another extent of a chunk while what it wrote to the first is replaced.
+    @Example
+    void whatWasRetiredBeforeAndAfterALeaseIsReclaimedTogether() {
+        for (int count : new int[] {1000, 100_000}) {
+            assertThat(stepsToReclaim(IntStream.range(0, count).map(i -> 2 * i % count + (2 * i < count ? 0 : 1)), count / 2))
+                    .as("the odd ones after the even ones, %d together", count).isEqualTo(1);
+        }
+    }
+
+    private static int stepsToReclaim(IntStream blocks) {
+        return stepsToReclaim(blocks, Integer.MAX_VALUE);
+    }
+
+    /// Steps of 256 ranges that it takes to reclaim blocks of one granule.
+    ///
+    /// @param number of the first one that is retired when another lease has been granted
+    private static int stepsToReclaim(IntStream blocks, int number) {
+        try (Arena arena = Arena.ofConfined()) {
+            NodeMemory memory = new NodeMemory(arena.allocate(16 << 20), new Random(7));
+            NodeHeap heap = Objects.requireNonNull(NodeHeap.create(1, "heap", 64, memory));
+            Span extent = Objects.requireNonNull(heap.allocate(HeapKind.DATA, 100_000 * GRANULE, 0));
+            Allocation chunk = heap.spaces().getLast();
+            leaseAll(chunk, 1);
+            int[] retired = {0};
+            blocks.forEach(i -> {
+                if (retired[0]++ == number) {
+                    leaseAll(chunk, 2);
+                }
+                assertThat(heap.retire(List.of(new Range(extent.offset() + (long) i * GRANULE, GRANULE)))).isNull();
+            });
+            assertThat(heap.quarantinedBytes()).isPositive();
+            chunk.leaseEnds(2);
+            leaseAll(chunk, 3);
+            chunk.leaseEnds(1);
+            assertThat(heap.leaseEnded(chunk, 1)).isTrue();
+            int steps = 1;
+            while (heap.reclaim(256)) {
+                steps++;
+            }
+            assertThat(heap.quarantinedBytes()).isZero();
+            return steps;
+        }
+    }
+
+    /// Whoever has to acquire another lease on a chunk looks again at all that it remembered of it.
+    @Example
+    void whereTheLeastLivesOnLeasesEndFirst() {
+        try (Arena arena = Arena.ofConfined()) {
+            NodeMemory memory = new NodeMemory(arena.allocate(4 << 20), new Random(7));
+            NodeHeap heap = Objects.requireNonNull(NodeHeap.create(1, "heap", 64, memory));
+            int quarter = 64 << 10;
+            for (int chunk = 1; chunk <= 3; chunk++) {
+                Span extent = Objects.requireNonNull(heap.allocate(HeapKind.DATA, 4 * quarter, 0));
+                leaseAll(heap.spaces().getLast(), chunk);
+                assertThat(heap.retire(List.of(new Range(extent.offset(), (long) chunk * quarter)))).isNull();
+            }
+            assertThat(heap.leasesWaitedFor(HeapKind.DATA, 6 * quarter, Long.MAX_VALUE)).containsOnly(1L, 2L, 3L);
+            assertThat(heap.leasesWaitedFor(HeapKind.DATA, 6 * quarter, 3 * quarter)).containsOnly(3L);
+            assertThat(heap.leasesWaitedFor(HeapKind.DATA, 6 * quarter, 4 * quarter)).containsOnly(2L, 3L);
+            assertThat(heap.leasesWaitedFor(HeapKind.DATA, 6 * quarter + 1, Long.MAX_VALUE)).isEmpty();
+            assertThat(heap.leasesWaitedFor(HeapKind.INDEX, 1, Long.MAX_VALUE)).isEmpty();
+        }
+    }
+
+    @Example
+    void aLeaseHoldsUpOnlyWhatItCanSee() {
+        try (Arena arena = Arena.ofConfined()) {
+            NodeMemory memory = new NodeMemory(arena.allocate(1 << 20), new Random(1));
+            NodeHeap heap = Objects.requireNonNull(NodeHeap.create(1, "heap", 64, memory));
+            long block = Objects.requireNonNull(heap.allocate(HeapKind.DATA, 4 * GRANULE, 0)).offset();
+            Allocation chunk = heap.spaces().getLast();
+            chunk.leaseBegins(1L, block, block + GRANULE);
+            chunk.leaseBegins(2L, block + GRANULE - 1, block + GRANULE);
+            assertThat(heap.retire(List.of(new Range(block + GRANULE, GRANULE)))).isNull();
+            assertThat(heap.quarantinedBytes()).as("beside them").isZero();
+            assertThat(heap.retire(List.of(new Range(block, GRANULE)))).isNull();
+            assertThat(heap.leasesWaitedFor(HeapKind.DATA, 1, 1)).containsOnly(1L, 2L);
+            chunk.leaseBegins(3L, block, block + GRANULE);
+            chunk.leaseEnds(2);
+            assertThat(heap.leaseEnded(chunk, 2)).as("the other one lives").isFalse();
+            chunk.leaseEnds(1);
+            assertThat(heap.leaseEnded(chunk, 1)).as("the third began too late").isTrue();
+            assertThat(heap.reclaim(1)).isFalse();
+            assertThat(heap.quarantinedBytes()).isZero();
+        }
+    }
+
+    /// To look at each would keep the node busy.
+    @Example
+    void whatVeryManyCanSeeWaitsForAllOfThem() {
+        try (Arena arena = Arena.ofConfined()) {
+            NodeMemory memory = new NodeMemory(arena.allocate(1 << 20), new Random(1));
+            NodeHeap heap = Objects.requireNonNull(NodeHeap.create(1, "heap", 64, memory));
+            long block = Objects.requireNonNull(heap.allocate(HeapKind.DATA, 4 * GRANULE, 0)).offset();
+            Allocation chunk = heap.spaces().getLast();
+            int count = 100;
+            LongStream.rangeClosed(1, count).forEach(id -> chunk.leaseBegins(id, block, block + GRANULE));
+            assertThat(heap.retire(List.of(new Range(block, GRANULE)))).isNull();
+            assertThat(heap.leasesWaitedFor(HeapKind.DATA, 1, 1)).hasSize(count);
+            chunk.leaseBegins(count + 1L, block, block + GRANULE);
+            for (int id = count; id >= 1; id--) {
+                assertThat(heap.quarantinedBytes()).isEqualTo(GRANULE);
+                chunk.leaseEnds(id);
+                assertThat(heap.leaseEnded(chunk, id)).as("%d live on", id - 1).isEqualTo(id == 1);
+            }
+        }
+    }
+
+    private static void leaseAll(Allocation space, long id) {
+        space.leaseBegins(id, space.offset(), space.offset() + space.lengthBytes());
+    }
+
+    @Example
+    void freedMemoryIsZeroWhenItIsHandedOutAgain() {
+        try (Arena arena = Arena.ofConfined()) {
+            MemorySegment bytes = arena.allocate(1 << 20);
+            NodeMemory memory = new NodeMemory(bytes, new Random(7));
+            Use use = new Use.Named(1, "all");
+            Allocation all = Objects.requireNonNull(memory.allocate(1 << 20, use));
+            bytes.fill((byte) 1);
+            memory.free(all);
+            assertThat(memory.scrub(1000)).as("more to do").isTrue();
+            assertThat(memory.freeBytes()).isEqualTo(1 << 20);
+            assertThat(memory.allocate((1 << 20) + 1, use)).isNull();
+            assertThat(memory.mustWaitFor((1 << 20) + 1)).isFalse();
+            assertThat(memory.allocate(1 << 20, use)).isNull();
+            assertThat(memory.mustWaitFor(1 << 20)).isTrue();
+            assertThat(memory.scrub(1 << 20)).isFalse();
+            assertThat(memory.mustWaitFor(1 << 20)).isFalse();
+            assertThat(Objects.requireNonNull(memory.allocate(1 << 20, use)).lengthBytes()).isEqualTo(1 << 20);
+            assertThat(bytes.mismatch(MemorySegment.ofArray(new byte[1 << 20]))).isEqualTo(-1);
+        }
+    }
+}

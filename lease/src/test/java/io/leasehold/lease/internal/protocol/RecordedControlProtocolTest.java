@@ -1,0 +1,193 @@
+package io.leasehold.lease.internal.protocol;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.leasehold.lease.AccessRight;
+import io.leasehold.lease.HeapKind;
+import io.leasehold.lease.LeaseBacking;
+import io.leasehold.lease.LeaseMode;
+import io.leasehold.lease.NodeReport;
+import io.leasehold.lease.internal.protocol.ControlMessage.Acquire;
+import io.leasehold.lease.internal.protocol.ControlMessage.AcquireAll;
+import io.leasehold.lease.internal.protocol.ControlMessage.AcquireIn;
+import io.leasehold.lease.internal.protocol.ControlMessage.Activate;
+import io.leasehold.lease.internal.protocol.ControlMessage.Allocate;
+import io.leasehold.lease.internal.protocol.ControlMessage.AllocateExtent;
+import io.leasehold.lease.internal.protocol.ControlMessage.Allocated;
+import io.leasehold.lease.internal.protocol.ControlMessage.Beat;
+import io.leasehold.lease.internal.protocol.ControlMessage.BeatReply;
+import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeap;
+import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeapById;
+import io.leasehold.lease.internal.protocol.ControlMessage.Done;
+import io.leasehold.lease.internal.protocol.ControlMessage.Failed;
+import io.leasehold.lease.internal.protocol.ControlMessage.Free;
+import io.leasehold.lease.internal.protocol.ControlMessage.FreeNamed;
+import io.leasehold.lease.internal.protocol.ControlMessage.Goodbye;
+import io.leasehold.lease.internal.protocol.ControlMessage.Granted;
+import io.leasehold.lease.internal.protocol.ControlMessage.GrantedAll;
+import io.leasehold.lease.internal.protocol.ControlMessage.Heap;
+import io.leasehold.lease.internal.protocol.ControlMessage.Hello;
+import io.leasehold.lease.internal.protocol.ControlMessage.Identified;
+import io.leasehold.lease.internal.protocol.ControlMessage.Identify;
+import io.leasehold.lease.internal.protocol.ControlMessage.Keys;
+import io.leasehold.lease.internal.protocol.ControlMessage.LeaseKey;
+import io.leasehold.lease.internal.protocol.ControlMessage.MoreKeys;
+import io.leasehold.lease.internal.protocol.ControlMessage.Named;
+import io.leasehold.lease.internal.protocol.ControlMessage.OpenHeap;
+import io.leasehold.lease.internal.protocol.ControlMessage.OpenNamed;
+import io.leasehold.lease.internal.protocol.ControlMessage.OtherGrant;
+import io.leasehold.lease.internal.protocol.ControlMessage.Range;
+import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
+import io.leasehold.lease.internal.protocol.ControlMessage.Relinquish;
+import io.leasehold.lease.internal.protocol.ControlMessage.RenameNamed;
+import io.leasehold.lease.internal.protocol.ControlMessage.ReplaceNamed;
+import io.leasehold.lease.internal.protocol.ControlMessage.Report;
+import io.leasehold.lease.internal.protocol.ControlMessage.Reported;
+import io.leasehold.lease.internal.protocol.ControlMessage.Retire;
+import io.leasehold.lease.internal.protocol.ControlMessage.Unprotect;
+import io.leasehold.lease.internal.protocol.ControlMessage.Unprotected;
+import io.leasehold.lease.internal.protocol.ControlMessage.Welcome;
+import java.lang.foreign.MemorySegment;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+/// Pins control protocol 4 and the connection hello to the bytes that the release wrote.
+final class RecordedControlProtocolTest {
+    private static final long REQUEST_ID = 0x0102_0304_0506_0708L;
+    private static final UUID SESSION = UUID.fromString("00112233-4455-6677-8899-aabbccddeeff");
+    private static final Granted GRANTED = new Granted(1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12);
+
+    @Test
+    void requestsKeepTheirBytes() throws MalformedMessageException {
+        assertRecorded(new Hello(SESSION, "zoë", 3),
+                "044c01002e00000008070605040302017766554433221100ffeeddccbbaa998804007a6fc3ab0300000000000000");
+        assertRecorded(new Activate(1, 2), "044c02001800000008070605040302010100000002000000");
+        assertRecorded(new MoreKeys(1, 2), "044c03001800000008070605040302010100000002000000");
+        assertRecorded(acquire(AccessRight.READ, LeaseMode.SHARED, false),
+                "044c040042000000080706050403020101000000000000000200000000000000040000000003000000000000000400000005000000000000"
+                + "00060000000000000000");
+        assertRecorded(acquire(AccessRight.WRITE, LeaseMode.EXCLUSIVE, false),
+                "044c040042000000080706050403020101000000000000000200000000000000020000000103000000000000000400000005000000000000"
+                + "00060000000000000000");
+        assertRecorded(acquire(AccessRight.ATOMIC, LeaseMode.UNCHECKED, true),
+                "044c040042000000080706050403020101000000000000000200000000000000080000000203000000000000000400000005000000000000"
+                + "00060000000000000001");
+        assertRecorded(new AcquireAll(acquire(AccessRight.READ, LeaseMode.SHARED, false), List.of(new Range(7, 8))),
+                "044c130054000000080706050403020101000000000000000200000000000000040000000003000000000000000400000005000000000000"
+                + "00060000000000000000010007000000000000000800000000000000");
+        assertRecorded(new Relinquish(List.of(1L, -2L)), "044c050022000000080706050403020102000100000000000000feffffffffffffff");
+        assertRecorded(new Beat(1), "044c06001800000008070605040302010100000000000000");
+        assertRecorded(new Allocate(1), "044c07001800000008070605040302010100000000000000");
+        assertRecorded(new Free(1), "044c08001800000008070605040302010100000000000000");
+        assertRecorded(new OpenNamed("a", 2, true), "044c09001c0000000807060504030201010061020000000000000001");
+        assertRecorded(new FreeNamed("a"), "044c0a00130000000807060504030201010061");
+        assertRecorded(new RenameNamed("a", "b"), "044c1100160000000807060504030201010061010062");
+        assertRecorded(new OpenHeap("a", 2, false), "044c0b001c0000000807060504030201010061020000000000000000");
+        assertRecorded(new AllocateExtent(1, HeapKind.INDEX, 2, 3),
+                "044c0c0029000000080706050403020101000000000000000002000000000000000300000000000000");
+        assertRecorded(new AllocateExtent(1, HeapKind.DATA, 2, 3),
+                "044c0c0029000000080706050403020101000000000000000102000000000000000300000000000000");
+        assertRecorded(new Retire(1, List.of(new Range(2, 3), new Range(4, 5))),
+                "044c0d003a000000080706050403020101000000000000000200020000000000000003000000000000000400000000000000050000000000"
+                + "0000");
+        assertRecorded(new DestroyHeap("a"), "044c0e00130000000807060504030201010061");
+        assertRecorded(new Unprotect(), "044c0f00100000000807060504030201");
+        assertRecorded(new Report(), "044c1200100000000807060504030201");
+        assertRecorded(new Goodbye(), "044c1000100000000807060504030201");
+    }
+
+    @Test
+    void repliesKeepTheirBytes() throws MalformedMessageException {
+        assertRecorded(new Welcome(1, 2, 3, 4, 5, 6, 7, 8, true, LeaseBacking.WINDOW, 9),
+                "044c810052000000080706050403020101000000000000000200000003000000000000000400000000000000050000000000000006000000"
+                + "0000000007000000000000000800000001000900000000000000");
+        assertRecorded(new Welcome(1, 2, 3, 4, 5, 6, 7, 8, false, LeaseBacking.REGION, 9),
+                "044c810052000000080706050403020101000000000000000200000003000000000000000400000000000000050000000000000006000000"
+                + "0000000007000000000000000800000000010900000000000000");
+        assertRecorded(new Keys(1, 2, 3, 4, List.of(new LeaseKey(5, 6))),
+                "044c82002e0000000807060504030201010000000200000003000000040000000100050000000000000006000000");
+        assertRecorded(GRANTED,
+                "044c83005c000000080706050403020101000000000000000200000000000000030000000000000004000000050000000600000007000000"
+                + "080000000000000009000000000000000a0000000b000000000000000c00000000000000");
+        assertRecorded(new GrantedAll(GRANTED, List.of(new OtherGrant(13, 14, 15, 16, 17))),
+                "044c8c007a000000080706050403020101000000000000000200000000000000030000000000000004000000050000000600000007000000"
+                + "080000000000000009000000000000000a0000000b000000000000000c0000000000000001000d000000000000000e0000000f0000001000"
+                + "00001100000000000000");
+        assertRecorded(new Done(), "044c8400100000000807060504030201");
+        assertRecorded(new BeatReply(1, 2, 3), "044c8500280000000807060504030201010000000000000002000000000000000300000000000000");
+        assertRecorded(new Allocated(1, 2), "044c860020000000080706050403020101000000000000000200000000000000");
+        assertRecorded(new Named(1, 2, true), "044c87002100000008070605040302010100000000000000020000000000000001");
+        assertRecorded(new Heap(1, 2, 3, true), "044c880029000000080706050403020101000000000000000200000000000000030000000000000001");
+        assertRecorded(new Unprotected(1), "044c890014000000080706050403020101000000");
+        assertRecorded(reported(LeaseBacking.WINDOW),
+                "044c8b00b5000000080706050403020101000000020000000000000003000000000000000004000000000000000500000000000000060000"
+                + "00000000000700000000000000080000000000000009000000000000000a0000000b0000000c0000000d0000000e0000000f000000100000"
+                + "0000000000110000000000000012000000000000001300000000000000140000000000000015000000000000001600000000000000170000"
+                + "00000000001800000000000000");
+        assertRecorded(reported(LeaseBacking.REGION),
+                "044c8b00b5000000080706050403020101000000020000000000000003000000000000000104000000000000000500000000000000060000"
+                + "00000000000700000000000000080000000000000009000000000000000a0000000b0000000c0000000d0000000e0000000f000000100000"
+                + "0000000000110000000000000012000000000000001300000000000000140000000000000015000000000000001600000000000000170000"
+                + "00000000001800000000000000");
+    }
+
+    @Test
+    void failuresKeepTheirBytes() throws MalformedMessageException {
+        assertRecorded(new Failed(Reason.CONFLICT, "why"), "044c8a00160000000807060504030201000300776879");
+        assertRecorded(new Failed(Reason.OUT_OF_WINDOWS, "why"), "044c8a00160000000807060504030201010300776879");
+        assertRecorded(new Failed(Reason.OUT_OF_WORDS, "why"), "044c8a00160000000807060504030201020300776879");
+        assertRecorded(new Failed(Reason.OUT_OF_MEMORY, "why"), "044c8a00160000000807060504030201030300776879");
+        assertRecorded(new Failed(Reason.OUT_OF_SESSIONS, "why"), "044c8a00160000000807060504030201040300776879");
+        assertRecorded(new Failed(Reason.OUT_OF_BOUNDS, "why"), "044c8a00160000000807060504030201050300776879");
+        assertRecorded(new Failed(Reason.NOT_PERMITTED, "why"), "044c8a00160000000807060504030201060300776879");
+        assertRecorded(new Failed(Reason.NO_SUCH_NAME, "why"), "044c8a00160000000807060504030201070300776879");
+        assertRecorded(new Failed(Reason.SESSION_ENDED, "why"), "044c8a00160000000807060504030201080300776879");
+        assertRecorded(new Failed(Reason.UNAVAILABLE, "why"), "044c8a00160000000807060504030201090300776879");
+        assertRecorded(new Failed(Reason.BAD_REQUEST, "why"), "044c8a001600000008070605040302010a0300776879");
+    }
+
+    /// These are newer than the release.
+    @Test
+    void theMessagesOfIdentityKeepTheirBytes() throws MalformedMessageException {
+        assertRecorded(new AcquireIn(9, acquire(AccessRight.READ, LeaseMode.SHARED, false), List.of(new Range(7, 8))),
+                "044c14005c000000080706050403020109000000000000000100000000000000020000000000000004000000000300000000000000040000"
+                + "000500000000000000060000000000000000010007000000000000000800000000000000");
+        assertRecorded(new Identify(new OpenNamed("a", 2, true)), "044c15001c0000000807060504030201010061020000000000000001");
+        assertRecorded(new ReplaceNamed(new RenameNamed("a", "b"), 3), "044c16001e00000008070605040302010100610100620300000000000000");
+        assertRecorded(new DestroyHeapById(1), "044c17001800000008070605040302010100000000000000");
+        assertRecorded(new Identified(1, new Named(2, 3, true)),
+                "044c8d0029000000080706050403020101000000000000000200000000000000030000000000000001");
+    }
+
+    @Test
+    void connectionHellosKeepTheirBytes() throws MalformedMessageException {
+        assertRecorded(new ConnectionHello(ConnectionHello.Role.CONTROL, 0, SESSION), "5341454c010000007766554433221100ffeeddccbbaa9988");
+        assertRecorded(new ConnectionHello(ConnectionHello.Role.DATA, 200, SESSION), "5341454c010001c87766554433221100ffeeddccbbaa9988");
+    }
+
+    private static Acquire acquire(AccessRight right, LeaseMode mode, boolean wholeChunk) {
+        return new Acquire(1, 2, AccessBits.mask(Set.of(right)), mode, 3, 4, 5, 6, wholeChunk);
+    }
+
+    private static Reported reported(LeaseBacking backing) {
+        return new Reported(new NodeReport(1, 2, 3, backing, new NodeReport.Memory(4, 5, 6, 7, 8, 9),
+                new NodeReport.InUse(10, 11, 12, 13, 14, 15), new NodeReport.Activity(16, 17, 18, 19, 20, 21, 22, 23, 24)));
+    }
+
+    private static void assertRecorded(ControlMessage message, String hex) throws MalformedMessageException {
+        byte[] bytes = new byte[ControlCodec.MESSAGE_BYTES];
+        int length = ControlCodec.encode(REQUEST_ID, message, MemorySegment.ofArray(bytes));
+        assertThat(HexFormat.of().formatHex(bytes, 0, length)).isEqualTo(hex);
+        ControlCodec.Frame decoded = ControlCodec.decode(MemorySegment.ofArray(HexFormat.of().parseHex(hex)));
+        assertThat(decoded.requestId()).isEqualTo(REQUEST_ID);
+        assertThat(decoded.message()).isEqualTo(message);
+    }
+
+    private static void assertRecorded(ConnectionHello hello, String hex) throws MalformedMessageException {
+        assertThat(HexFormat.of().formatHex(hello.encode())).isEqualTo(hex);
+        assertThat(ConnectionHello.decode(HexFormat.of().parseHex(hex))).isEqualTo(hello);
+    }
+}
