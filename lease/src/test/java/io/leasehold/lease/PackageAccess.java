@@ -1,5 +1,6 @@
 package io.leasehold.lease;
 
+import io.leasehold.lease.internal.client.control.SessionState.End;
 import java.util.Set;
 
 /// The package-private operations of the API's classes that tests in other packages need.
@@ -10,6 +11,11 @@ public final class PackageAccess {
     /// Makes the node read its clock, which the test has moved.
     public static void tick(MemoryNode node) {
         node.tick();
+    }
+
+    /// Ends `session` as if its attempts to reconnect had run out.
+    public static void giveUp(Session session) {
+        session.core().end(End.UNREACHABLE, "the test gave the node up", null);
     }
 
     /// The rkey of `lease`.

@@ -152,6 +152,10 @@ final class NoLeak implements LeaseProperty<List<NoLeak.Life>> {
         Session session = cluster.openSession(device);
         new Actor(session).act(life.acts);
         device.close();
+        if (Tier.isQuick()) {
+            // The session would try to reconnect for five seconds.
+            PackageAccess.giveUp(session);
+        }
         // Nothing of this reaches the node. It ends the threads of the dead, after some attempts to say goodbye.
         burials.add(cluster.threads().submit(() -> {
             session.close();
