@@ -1,11 +1,9 @@
 package io.leasehold.rdma.internal.soft;
 
-/// A wire to another process, with a thread of its own.
-sealed interface RemoteWire extends Wire permits TcpWire, RingWire {
-    /// How long the thread of a wire rests before it gives back what the wire holds, if its queue pair has failed and is not being closed.
-    /// That takes a processor for longer than a few round trips, and whoever lost the queue pair is about to go on by another one.
-    long RESPITE_NANOS = 1_000_000;
+import java.io.IOException;
 
+/// A wire to another process, with a thread of its own.
+sealed interface RemoteWire extends Wire, PolledWire permits TcpWire, RingWire {
     /// Begins to serve. The queue pair has the wire already.
     void start();
 
@@ -14,4 +12,30 @@ sealed interface RemoteWire extends Wire permits TcpWire, RingWire {
 
     /// Releases what a wire holds that was never started.
     void discard();
+
+    // ---- the steps that depend on the transport, which WireLifeCycle calls
+
+    /// Runs before the thread starts.
+    default void prepare() {
+    }
+
+    /// Handles frames on the wire's thread, until the connection has ended or fails.
+    void serve() throws IOException;
+
+    /// Wakes the thread. Harmless before it has started and after [#release()].
+    void wake();
+
+    /// Completes the sentence "the connection to the peer ..." for a failure of [#serve()].
+    String describe(IOException failure);
+
+    /// Runs at most once, when a failure ends the connection and before the queue pair learns of it.
+    default void onBroken() {
+    }
+
+    /// Delivers the last responses to the peer, after [#serve()].
+    default void linger() {
+    }
+
+    /// Closes the connection and frees what the transport holds.
+    void release();
 }

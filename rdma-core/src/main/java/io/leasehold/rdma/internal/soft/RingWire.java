@@ -1,22 +1,13 @@
 package io.leasehold.rdma.internal.soft;
 
-import io.leasehold.rdma.AsyncEvent;
 import io.leasehold.rdma.QueuePairAddress;
 import io.leasehold.rdma.QueuePairState;
 import io.leasehold.rdma.WorkCompletion;
-import io.leasehold.rdma.WorkCompletionStatus;
 import io.leasehold.rdma.Yielding;
 import io.leasehold.rdma.internal.NicClock;
 import java.io.IOException;
-import java.lang.invoke.MethodHandles;
-import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
-import java.time.Duration;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicReference;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -33,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 /// [RingInput], [RingOutput], [FrameRequester] and [FrameResponder], and the memory of regions is never mapped into a peer.
 ///
 /// The file is touched under the send lock while `mapped`, and by the wire's thread, which is the one to unmap it.
-final class RingWire implements RemoteWire, PolledWire, Runnable {
+final class RingWire implements RemoteWire {
     private static final System.Logger LOG = System.getLogger(RingWire.class.getName());
     /// For how long to look for something before sleeping: as long as it takes to be woken, give or take.
     private static final long PATIENCE_MIN_NANOS = 20_000;
@@ -56,34 +47,18 @@ final class RingWire implements RemoteWire, PolledWire, Runnable {
     /// How long a peer may leave everything lying at least.
     private static final long SILENCE_MIN_NANOS = 3_000_000_000L;
     private static final long TICK_MAX_NANOS = 1_000_000_000L;
-    private static final long JOIN_NANOS = 1_000_000;
-
-    private static final VarHandle WAITING;
-
-    static {
-        try {
-            WAITING = MethodHandles.lookup().findVarHandle(RingWire.class, "waiting", boolean.class);
-        } catch (ReflectiveOperationException e) {
-            throw new ExceptionInInitializerError(e);
-        }
-    }
 
     private final WorkQueues own;
     private final SocketChannel channel;
-    private final QueuePairAddress peer;
     private final byte[] opening;
     private final RingFile file;
     private final RingInput input;
     private final RingOutput output;
     private final FrameRequester requester;
     private final FrameResponder responder;
-    private final AtomicReference<@Nullable String> ended = new AtomicReference<>();
-    private final Thread thread;
-    private final CountDownLatch finished = new CountDownLatch(1);
+    private final WireLifeCycle life;
     private final long responseNanos;
     private final long tickNanos;
-    private final BooleanSupplier answerIsLate = this::answerIsLate;
-    private final BooleanSupplier receiveIsLate = this::receiveIsLate;
     private final BooleanSupplier mayRest = this::mayRest;
 
     // Under the send lock.
@@ -91,16 +66,12 @@ final class RingWire implements RemoteWire, PolledWire, Runnable {
     // The queue pair has failed: nothing that comes in counts any more, until whoever failed it ends this wire.
     private boolean deaf;
 
-    // Written under the send lock, read by anybody as hints. Not by volatile stores, which hold up those before them.
-    private volatile boolean waiting;
+    // Written under the send lock, read by anybody as a hint.
     private volatile boolean cramped;
     // Written by pollers, who may overwrite each other's: a hint.
     private int looks;
 
     // What others leave to the thread.
-    private volatile int effects;
-    private volatile boolean untold;
-    private volatile @Nullable Throwable failure;
     private volatile @Nullable String gone;
 
     // Of the thread.
@@ -126,7 +97,6 @@ final class RingWire implements RemoteWire, PolledWire, Runnable {
     RingWire(WorkQueues own, SocketChannel channel, RingFile file, QueuePairAddress peer, byte[] opening) {
         this.own = own;
         this.channel = channel;
-        this.peer = peer;
         this.opening = opening;
         this.file = file;
         responseNanos = NicClock.nanosOf(own.options().responseTimeout());
@@ -135,74 +105,48 @@ final class RingWire implements RemoteWire, PolledWire, Runnable {
         output = new RingOutput(file);
         requester = new FrameRequester(own, output);
         responder = new FrameResponder(own, output);
-        thread = own.device().threads().newPlatform("leasehold-nic-" + own.device().attributes().name() + '-' + own.number(), this);
+        life = new WireLifeCycle(this, own, requester, peer, LOG);
     }
 
     @Override
     public void start() {
-        try {
-            own.device().threads().startVirtual(thread.getName() + "-peer", this::watchPeer);
-            own.addPolled(this);
-            own.device().threads().start(thread);
-        } catch (RuntimeException | Error e) {
-            own.removePolled(this);
-            end("the thread of the link did not start: " + e, AsyncEvent.Type.QP_FATAL);
-            release();
-            throw e;
-        }
+        life.start();
     }
 
     @Override
     public boolean isServedHere() {
-        return Thread.currentThread() == thread;
+        return Thread.currentThread() == life.thread();
     }
 
     @Override
     public void discard() {
-        ended.compareAndSet(null, "it never began");
-        release();
+        life.discard();
     }
 
     // ---- on any thread
 
     @Override
     public int pump(long limit) {
-        if (!mapped || ended.get() != null) {
+        if (!mapped || life.hasEnded()) {
             return NOTHING;
         }
-        int left = fail(requester.pump(limit), false);
+        int left = life.fail(requester.pump(limit), false);
         publish();
         return left;
     }
 
-    /// Fails the request at the head and all behind it, if `status` says so. Under the send lock.
-    private int fail(WorkCompletionStatus status, boolean refused) {
-        if (status == WorkCompletionStatus.SUCCESS) {
-            return NOTHING;
-        }
-        own.markError();
-        long inDoubt = requester.giveUp();
-        own.sends().finish(status);
-        // A refused request is the last that the peer has looked at.
-        own.sends().flush(refused ? 0 : inDoubt);
-        return FAILED;
-    }
-
     /// Shows the peer what was put. Under the send lock.
     private void publish() {
-        if (failure == null) {
+        if (!life.hasFailure()) {
             output.publish();
         }
-        boolean nowWaiting = requester.isWaiting();
-        if (waiting != nowWaiting) {
-            WAITING.setRelease(this, nowWaiting);
-        }
+        life.publishInFlight();
         boolean nowCramped = requester.isCramped() || responder.isCramped();
         if (cramped != nowCramped) {
             cramped = nowCramped;
             wakeThread();
         }
-        if (output.wasLiedTo() && failure == null) {
+        if (output.wasLiedTo() && !life.hasFailure()) {
             leaveToThread(new ProtocolViolation("a ring from which more was taken than was put"));
         }
     }
@@ -210,7 +154,7 @@ final class RingWire implements RemoteWire, PolledWire, Runnable {
     /// Under the send lock.
     private void leaveToThread(Throwable cause) {
         deaf = true;
-        failure = cause;
+        life.deferFailure(cause);
         wakeThread();
     }
 
@@ -223,7 +167,7 @@ final class RingWire implements RemoteWire, PolledWire, Runnable {
 
     @Override
     public boolean advance(SoftCompletionQueue polled, @Nullable WorkCompletion into) {
-        if (!waiting) {
+        if (!life.hasInFlight()) {
             return false;
         }
         looks++;
@@ -239,10 +183,10 @@ final class RingWire implements RemoteWire, PolledWire, Runnable {
             int left = takeIn(false);
             boolean handed = own.sends().endHanding();
             if (left != NOTHING) {
-                effects |= left;
+                life.deferEffects(left);
             }
-            if (!untold) {
-                untold = true;
+            if (!life.isNotificationDue()) {
+                life.deferNotification();
             }
             if (asleep) {
                 wakeThread();
@@ -273,16 +217,14 @@ final class RingWire implements RemoteWire, PolledWire, Runnable {
 
     @Override
     public void settle(int left) {
-        if ((left & FAILED) != 0) {
-            own.finishError("a request failed");
-        }
+        life.settle(left);
     }
 
     @Override
     public void receivePosted() {
         own.sendLock().lock();
         try {
-            if (mapped && ended.get() == null) {
+            if (mapped && !life.hasEnded()) {
                 responder.receivePosted();
                 publish();
             }
@@ -298,12 +240,11 @@ final class RingWire implements RemoteWire, PolledWire, Runnable {
 
     @Override
     public void breakOff(String cause) {
-        if (ended.compareAndSet(null, cause)) {
-            wake();
-        }
+        life.breakOff();
     }
 
-    private void wake() {
+    @Override
+    public void wake() {
         own.sendLock().lock();
         try {
             wakeMapped();
@@ -320,27 +261,15 @@ final class RingWire implements RemoteWire, PolledWire, Runnable {
 
     @Override
     public void awaitEnd(long deadlineNanos) {
-        if (isServedHere()) {
-            return;
-        }
-        try {
-            // The peer can keep the thread asleep by writing to the word it sleeps on; so it is woken again and again.
-            while (!finished.await(JOIN_NANOS, TimeUnit.NANOSECONDS)) {
-                if (NicClock.nanos() > deadlineNanos) {
-                    LOG.log(System.Logger.Level.WARNING, "{0} still runs", thread.getName());
-                    return;
-                }
-                wake();
-            }
-            if (thread.getState() != Thread.State.NEW) {
-                thread.join(Duration.ofNanos(deadlineNanos - NicClock.nanos()));
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+        life.awaitEnd(deadlineNanos);
     }
 
     // ---- the thread that watches the connection
+
+    @Override
+    public void prepare() {
+        own.device().threads().startVirtual(life.thread().getName() + "-peer", this::watchPeer);
+    }
 
     private void watchPeer() {
         String cause;
@@ -356,56 +285,39 @@ final class RingWire implements RemoteWire, PolledWire, Runnable {
     // ---- the thread that serves
 
     @Override
-    public void run() {
+    public void serve() throws IOException {
         nowNanos = NicClock.nanos();
         busyNanos = nowNanos;
         distrustNanos = nowNanos;
-        try {
-            channel.write(ByteBuffer.wrap(opening));
-            // What was posted meanwhile.
-            handle();
-            while (ended.get() == null) {
-                turn();
-            }
-        } catch (ProtocolViolation e) {
-            LOG.log(System.Logger.Level.WARNING, "{0}: closing the connection to {1}: {2}", thread.getName(), peer,
-                    e.getMessage());
-            end("the peer violated the protocol: " + e.getMessage(), AsyncEvent.Type.QP_FATAL);
-        } catch (FrameResponder.BrokenOnPurpose e) {
-            end("the connection to " + peer + " was broken on purpose", AsyncEvent.Type.PEER_GONE);
-        } catch (IOException e) {
-            end("the connection to " + peer + ' ' + e.getMessage(), AsyncEvent.Type.PEER_GONE);
-        } catch (RuntimeException | Error e) {
-            LOG.log(System.Logger.Level.ERROR, thread.getName() + ": closing the connection to " + peer, e);
-            end("the connection to " + peer + " failed: " + e, AsyncEvent.Type.QP_FATAL);
-        } finally {
-            own.removePolled(this);
-            if (!own.isClosed()) {
-                LockSupport.parkNanos(this, RESPITE_NANOS);
-            }
-            release();
-            own.tell();
+        channel.write(ByteBuffer.wrap(opening));
+        // What was posted meanwhile.
+        handle();
+        while (!life.hasEnded()) {
+            turn();
         }
     }
 
-    private void release() {
+    @Override
+    public String describe(IOException failure) {
+        return String.valueOf(failure.getMessage());
+    }
+
+    @Override
+    public void onBroken() {
+        closeQuietly();
+    }
+
+    @Override
+    public void release() {
         unmap();
         closeQuietly();
-        finished.countDown();
-    }
-
-    private void end(String cause, AsyncEvent.Type event) {
-        if (ended.compareAndSet(null, cause)) {
-            closeQuietly();
-            own.wireBroke(this, event, cause);
-        }
     }
 
     private void unmap() {
         own.sendLock().lock();
         try {
             if (mapped) {
-                if (failure == null) {
+                if (!life.hasFailure()) {
                     output.publish();
                 }
                 mapped = false;
@@ -420,7 +332,7 @@ final class RingWire implements RemoteWire, PolledWire, Runnable {
     private void turn() throws IOException {
         // Before the ring: a peer that has gone had put everything into it by then.
         String ending = gone;
-        rethrow();
+        life.rethrow();
         boolean comes = !input.isEmpty();
         if (comes) {
             handle();
@@ -431,28 +343,18 @@ final class RingWire implements RemoteWire, PolledWire, Runnable {
             busyNanos = nowNanos;
         }
         // A poller that met a failure has left the rest in the ring.
-        if (effects != NOTHING || !comes && untold) {
-            tidyUp();
+        if (life.hasEffects() || !comes && life.isNotificationDue()) {
+            life.runDeferred();
         } else if (!comes && ending == null) {
             rest();
         }
         if (ending != null) {
-            rethrow();
+            life.rethrow();
             throw new IOException(ending);
         }
         if (nowNanos - checkedNanos > tickNanos / 2 || requester.isNotReady()) {
             checkedNanos = nowNanos;
-            own.failHead(this, WorkCompletionStatus.RETRY_EXC_ERR, answerIsLate);
-            own.failHead(this, WorkCompletionStatus.RNR_RETRY_EXC_ERR, receiveIsLate);
-        }
-    }
-
-    /// What was thrown where nobody could deal with it.
-    private void rethrow() throws IOException {
-        switch (failure) {
-            case null -> { }
-            case IOException e -> throw e;
-            case Throwable e -> throw new IllegalStateException(e);
+            life.failOverdue(nowNanos);
         }
     }
 
@@ -460,13 +362,13 @@ final class RingWire implements RemoteWire, PolledWire, Runnable {
         int left = NOTHING;
         takeLock();
         try {
-            if (ended.get() == null) {
+            if (!life.hasEnded()) {
                 left = takeIn(true);
             }
         } finally {
             own.sendLock().unlock();
         }
-        rethrow();
+        life.rethrow();
         settle(left);
         own.tell();
     }
@@ -482,21 +384,6 @@ final class RingWire implements RemoteWire, PolledWire, Runnable {
             }
         }
         own.sendLock().lock();
-    }
-
-    /// Does what pollers left to be done.
-    private void tidyUp() {
-        untold = false;
-        int left;
-        own.sendLock().lock();
-        try {
-            left = effects;
-            effects = NOTHING;
-        } finally {
-            own.sendLock().unlock();
-        }
-        settle(left);
-        own.tell();
     }
 
     /// Rests as long as there is reason to: not at all, or by yielding, napping or sleeping.
@@ -583,7 +470,7 @@ final class RingWire implements RemoteWire, PolledWire, Runnable {
     }
 
     private boolean mayRest() {
-        return ended.get() == null && gone == null && failure == null && effects == NOTHING && !untold && !cramped;
+        return life.isIdle() && gone == null && !cramped;
     }
 
     /// Handles the frames that have come in, and goes on with what waited for room or for an answer. Under the send lock.
@@ -637,22 +524,14 @@ final class RingWire implements RemoteWire, PolledWire, Runnable {
             requester.rest();
             return responder.serve(header, 0, type, payload, input.payloadAddress()) == FrameResponder.STOPPED ? FAILED : NOTHING;
         }
-        return fail(requester.answer(header, 0, type, payload, input.payloadAddress()), type == Frame.REFUSE);
-    }
-
-    private boolean answerIsLate() {
-        return requester.isLate(nowNanos, responseNanos);
-    }
-
-    private boolean receiveIsLate() {
-        return requester.lacksReceive() && nowNanos - requester.notReadyNanos() >= own.receiverNotReadyNanos();
+        return life.fail(requester.answer(header, 0, type, payload, input.payloadAddress()), type == Frame.REFUSE);
     }
 
     private void closeQuietly() {
         try {
             channel.close();
         } catch (IOException e) {
-            LOG.log(System.Logger.Level.DEBUG, "{0}: closing: {1}", thread.getName(), e);
+            LOG.log(System.Logger.Level.DEBUG, "{0}: closing: {1}", life.thread().getName(), e);
         }
     }
 }

@@ -1,28 +1,19 @@
 package io.leasehold.rdma.internal.soft;
 
-import io.leasehold.rdma.AsyncEvent;
 import io.leasehold.rdma.QueuePairAddress;
 import io.leasehold.rdma.QueuePairState;
 import io.leasehold.rdma.WorkCompletion;
-import io.leasehold.rdma.WorkCompletionStatus;
 import io.leasehold.rdma.Yielding;
 import io.leasehold.rdma.internal.NicClock;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
-import java.lang.invoke.MethodHandles;
-import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedChannelException;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
 import java.nio.channels.SocketChannel;
-import java.time.Duration;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /// The link over one TCP connection, with a thread that reads it.
@@ -39,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Whoever reads handles a batch of input under the send lock of its queue pair and answers it with one write; the thread tells the
 /// completion queues when it has released the lock.
-final class TcpWire implements RemoteWire, PolledWire, Runnable {
+final class TcpWire implements RemoteWire {
     private static final System.Logger LOG = System.getLogger(TcpWire.class.getName());
     /// How long a silent connection lives at least.
     private static final long SILENCE_MIN_NANOS = 3_000_000_000L;
@@ -60,32 +51,16 @@ final class TcpWire implements RemoteWire, PolledWire, Runnable {
     private static final int INPUT_MIN = 1 << 13;
     private static final int INPUT_MAX = 2 * (Frame.HEADER_BYTES + Frame.SEGMENT_BYTES);
 
-    private static final VarHandle WAITING;
-
-    static {
-        try {
-            WAITING = MethodHandles.lookup().findVarHandle(TcpWire.class, "waiting", boolean.class);
-        } catch (ReflectiveOperationException e) {
-            throw new ExceptionInInitializerError(e);
-        }
-    }
-
     private final WorkQueues own;
     private final SocketChannel channel;
     private final Selector selector;
     private final SelectionKey key;
-    private final QueuePairAddress peer;
     private final TcpOutput output = new TcpOutput();
     private final FrameRequester requester;
     private final FrameResponder responder;
-    private final AtomicReference<@Nullable String> ended = new AtomicReference<>();
-    private final Thread thread;
-    private final CountDownLatch finished = new CountDownLatch(1);
-    private final long responseNanos;
+    private final WireLifeCycle life;
     private final long silenceNanos;
     private final long tickNanos;
-    private final BooleanSupplier answerIsLate = this::answerIsLate;
-    private final BooleanSupplier receiveIsLate = this::receiveIsLate;
 
     /// Whose holder reads; taken before the send lock. Posters do not need it, and looking whether something has come takes a system
     /// call.
@@ -99,17 +74,13 @@ final class TcpWire implements RemoteWire, PolledWire, Runnable {
     // The queue pair has failed: nothing that comes in counts any more, until whoever failed it ends this wire.
     private boolean deaf;
 
-    // Written under the send lock, read by anybody as hints. Not by volatile stores, which hold up those before them.
-    private volatile boolean waiting;
+    // Written under the send lock, read by anybody as a hint.
     private volatile boolean writesWanted;
     // Written by pollers, who may overwrite each other's: a hint.
     private int looks;
 
     // What others leave to the thread.
-    private volatile int effects;
-    private volatile boolean untold;
     private volatile boolean heard;
-    private volatile @Nullable Throwable failure;
 
     // Of the thread.
     private volatile boolean asleep;
@@ -135,8 +106,7 @@ final class TcpWire implements RemoteWire, PolledWire, Runnable {
     TcpWire(WorkQueues own, SocketChannel channel, QueuePairAddress peer, byte[] opening) throws IOException {
         this.own = own;
         this.channel = channel;
-        this.peer = peer;
-        responseNanos = NicClock.nanosOf(own.options().responseTimeout());
+        long responseNanos = NicClock.nanosOf(own.options().responseTimeout());
         silenceNanos = Math.max(SILENCE_MIN_NANOS, PINGS * responseNanos);
         tickNanos = Math.min(responseNanos / 4, silenceNanos / (2 * PINGS));
         requester = new FrameRequester(own, output);
@@ -150,65 +120,35 @@ final class TcpWire implements RemoteWire, PolledWire, Runnable {
             selector.close();
             throw e;
         }
-        thread = own.device().threads().newPlatform("leasehold-nic-" + own.device().attributes().name() + '-' + own.number(), this);
+        life = new WireLifeCycle(this, own, requester, peer, LOG);
     }
 
     @Override
     public void start() {
-        try {
-            own.addPolled(this);
-            own.device().threads().start(thread);
-        } catch (RuntimeException | Error e) {
-            own.removePolled(this);
-            end("the thread of the link did not start: " + e, AsyncEvent.Type.QP_FATAL);
-            closeQuietly();
-            finished.countDown();
-            throw e;
-        }
+        life.start();
     }
 
     @Override
     public boolean isServedHere() {
-        return Thread.currentThread() == thread;
+        return Thread.currentThread() == life.thread();
     }
 
     @Override
     public void discard() {
-        closeQuietly();
+        life.discard();
     }
 
     // ---- on any thread
 
     @Override
     public int pump(long limit) {
-        if (ended.get() != null) {
+        if (life.hasEnded()) {
             return NOTHING;
         }
-        int left = fail(requester.pump(limit), false);
+        int left = life.fail(requester.pump(limit), false);
         flush();
-        showWaiting();
+        life.publishInFlight();
         return left;
-    }
-
-    /// Under the send lock.
-    private void showWaiting() {
-        boolean nowWaiting = requester.isWaiting();
-        if (waiting != nowWaiting) {
-            WAITING.setRelease(this, nowWaiting);
-        }
-    }
-
-    /// Fails the request at the head and all behind it, if `status` says so. Under the send lock.
-    private int fail(WorkCompletionStatus status, boolean refused) {
-        if (status == WorkCompletionStatus.SUCCESS) {
-            return NOTHING;
-        }
-        own.markError();
-        long inDoubt = requester.giveUp();
-        own.sends().finish(status);
-        // A refused request is the last that the peer has looked at.
-        own.sends().flush(refused ? 0 : inDoubt);
-        return FAILED;
     }
 
     /// Writes what the connection takes; the thread does the rest. Under the send lock.
@@ -216,17 +156,18 @@ final class TcpWire implements RemoteWire, PolledWire, Runnable {
         try {
             if (!output.flush(channel) && !writesWanted) {
                 writesWanted = true;
-                wakeThread();
+                wake();
             }
         } catch (IOException e) {
             // The thread finds the connection broken as well, and can report it without a lock.
-            wakeThread();
+            wake();
         }
     }
 
-    private void wakeThread() {
+    @Override
+    public void wake() {
         if (napping) {
-            LockSupport.unpark(thread);
+            LockSupport.unpark(life.thread());
         } else {
             selector.wakeup();
         }
@@ -234,7 +175,7 @@ final class TcpWire implements RemoteWire, PolledWire, Runnable {
 
     @Override
     public boolean advance(SoftCompletionQueue polled, @Nullable WorkCompletion into) {
-        if (!waiting || !reading.tryLock()) {
+        if (!life.hasInFlight() || !reading.tryLock()) {
             return false;
         }
         looks++;
@@ -242,11 +183,12 @@ final class TcpWire implements RemoteWire, PolledWire, Runnable {
             if (read()) {
                 int left = takeIn(true);
                 if (left != NOTHING) {
-                    leaveEffects(left);
+                    life.deferEffects(left);
+                    wake();
                 }
-                untold = true;
+                life.deferNotification();
                 if (asleep) {
-                    wakeThread();
+                    wake();
                 }
             }
             return false;
@@ -255,27 +197,17 @@ final class TcpWire implements RemoteWire, PolledWire, Runnable {
         }
     }
 
-    private void leaveEffects(int left) {
-        own.sendLock().lock();
-        try {
-            effects |= left;
-        } finally {
-            own.sendLock().unlock();
-        }
-        wakeThread();
-    }
-
     @Override
     public void leave() {
         if (napping) {
             distrusts = true;
-            wakeThread();
+            wake();
         }
     }
 
     /// Reads what has come, if something has and the wire has not ended. Under the lock for reading.
     private boolean read() {
-        if (ended.get() != null || failure != null) {
+        if (life.hasEnded() || life.hasFailure()) {
             return false;
         }
         try {
@@ -294,8 +226,8 @@ final class TcpWire implements RemoteWire, PolledWire, Runnable {
     }
 
     private void leaveToThread(Throwable cause) {
-        failure = cause;
-        wakeThread();
+        life.deferFailure(cause);
+        wake();
     }
 
     @Override
@@ -305,9 +237,7 @@ final class TcpWire implements RemoteWire, PolledWire, Runnable {
 
     @Override
     public void settle(int left) {
-        if ((left & FAILED) != 0) {
-            own.finishError("a request failed");
-        }
+        life.settle(left);
     }
 
     @Override
@@ -328,32 +258,18 @@ final class TcpWire implements RemoteWire, PolledWire, Runnable {
 
     @Override
     public void breakOff(String cause) {
-        if (ended.compareAndSet(null, cause)) {
-            wakeThread();
-        }
+        life.breakOff();
     }
 
     @Override
     public void awaitEnd(long deadlineNanos) {
-        if (isServedHere()) {
-            return;
-        }
-        try {
-            // Whoever made the wire may be about to start the thread: one cannot join it before.
-            boolean over = finished.await(deadlineNanos - NicClock.nanos(), TimeUnit.NANOSECONDS)
-                    && thread.join(Duration.ofNanos(deadlineNanos - NicClock.nanos()));
-            if (!over) {
-                LOG.log(System.Logger.Level.WARNING, "{0} still runs", thread.getName());
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+        life.awaitEnd(deadlineNanos);
     }
 
     // ---- the thread
 
     @Override
-    public void run() {
+    public void serve() throws IOException {
         nowNanos = NicClock.nanos();
         heardNanos = nowNanos;
         pingedNanos = nowNanos;
@@ -362,44 +278,24 @@ final class TcpWire implements RemoteWire, PolledWire, Runnable {
         try {
             // The opening must not wait for the first frame of a peer that waits for it.
             handle(false);
-            while (ended.get() == null) {
+            while (!life.hasEnded()) {
                 turn();
             }
-        } catch (ProtocolViolation e) {
-            LOG.log(System.Logger.Level.WARNING, "{0}: closing the connection to {1}: {2}", thread.getName(), peer,
-                    e.getMessage());
-            end("the peer violated the protocol: " + e.getMessage(), AsyncEvent.Type.QP_FATAL);
         } catch (FrameResponder.BrokenOnPurpose e) {
-            closeQuietly();
-            end("the connection to " + peer + " was broken on purpose", AsyncEvent.Type.PEER_GONE);
-        } catch (ClosedChannelException e) {
-            end("the connection to " + peer + " was closed", AsyncEvent.Type.PEER_GONE);
-        } catch (IOException e) {
-            end("the connection to " + peer + " broke: " + e.getMessage(), AsyncEvent.Type.PEER_GONE);
-        } catch (RuntimeException | Error e) {
-            LOG.log(System.Logger.Level.ERROR, thread.getName() + ": closing the connection to " + peer, e);
-            end("the connection to " + peer + " failed: " + e, AsyncEvent.Type.QP_FATAL);
-        } finally {
-            own.removePolled(this);
-            if (!own.isClosed()) {
-                LockSupport.parkNanos(this, RESPITE_NANOS);
-            }
-            linger();
-            closeQuietly();
-            finished.countDown();
-            own.tell();
+            // An injected break loses the last responses, so the wire must not linger.
+            release();
+            throw e;
         }
     }
 
-    private void end(String cause, AsyncEvent.Type event) {
-        if (ended.compareAndSet(null, cause)) {
-            own.wireBroke(this, event, cause);
-        }
+    @Override
+    public String describe(IOException failure) {
+        return failure instanceof ClosedChannelException ? "was closed" : "broke: " + failure.getMessage();
     }
 
     /// Handles what there is, rests if that is in order, and looks at the clock.
     private void turn() throws IOException {
-        rethrow();
+        life.rethrow();
         boolean comes = !pollersWork && handle(true);
         nowNanos = NicClock.nanos();
         if (heard) {
@@ -417,8 +313,8 @@ final class TcpWire implements RemoteWire, PolledWire, Runnable {
             busyNanos = nowNanos;
         }
         // Also while the peer goes on sending.
-        if (untold || effects != NOTHING) {
-            tidyUp();
+        if (life.isNotificationDue() || life.hasEffects()) {
+            life.runDeferred();
         } else if (!comes) {
             rest();
         }
@@ -426,30 +322,6 @@ final class TcpWire implements RemoteWire, PolledWire, Runnable {
             checkedNanos = nowNanos;
             checkClock();
         }
-    }
-
-    /// What was thrown where nobody could deal with it.
-    private void rethrow() throws IOException {
-        switch (failure) {
-            case null -> { }
-            case IOException e -> throw e;
-            case Throwable e -> throw new IllegalStateException(e);
-        }
-    }
-
-    /// Does what pollers left to be done.
-    private void tidyUp() {
-        untold = false;
-        int left;
-        own.sendLock().lock();
-        try {
-            left = effects;
-            effects = NOTHING;
-        } finally {
-            own.sendLock().unlock();
-        }
-        settle(left);
-        own.tell();
     }
 
     /// Rests as long as there is reason to: by yielding, napping or waiting in the selector.
@@ -474,7 +346,7 @@ final class TcpWire implements RemoteWire, PolledWire, Runnable {
     private void nap() {
         seenLooks = looks;
         napping = true;
-        if (mayRest()) {
+        if (life.isIdle()) {
             LockSupport.parkNanos(this, napNanos);
         }
         napping = false;
@@ -488,16 +360,12 @@ final class TcpWire implements RemoteWire, PolledWire, Runnable {
     private void select() throws IOException {
         showInterest(writesWanted);
         asleep = true;
-        if (mayRest()) {
+        if (life.isIdle()) {
             selector.select(selected -> { }, tickMillis());
         }
         asleep = false;
         nowNanos = NicClock.nanos();
         busyNanos = nowNanos;
-    }
-
-    private boolean mayRest() {
-        return ended.get() == null && failure == null && effects == NOTHING && !untold;
     }
 
     private void showInterest(boolean writing) {
@@ -534,11 +402,10 @@ final class TcpWire implements RemoteWire, PolledWire, Runnable {
         } finally {
             reading.unlock();
         }
-        rethrow();
+        life.rethrow();
         settle(left);
         if (comes || !reads) {
-            untold = false;
-            own.tell();
+            life.notifyQueues();
         }
         return comes;
     }
@@ -548,7 +415,7 @@ final class TcpWire implements RemoteWire, PolledWire, Runnable {
         own.sendLock().lock();
         try {
             // In error, what was on the way is flushed or about to be: an answer would find another request in its place.
-            if (deaf || ended.get() != null || own.state() == QueuePairState.ERR || !own.isOn(this)) {
+            if (deaf || life.hasEnded() || own.state() == QueuePairState.ERR || !own.isOn(this)) {
                 input.clear();
                 return NOTHING;
             }
@@ -569,7 +436,7 @@ final class TcpWire implements RemoteWire, PolledWire, Runnable {
             left |= own.pumpOn(this);
             output.flush(channel);
             writesWanted = !output.isEmpty();
-            showWaiting();
+            life.publishInFlight();
             return left;
         } catch (IOException | RuntimeException | Error e) {
             deaf = true;
@@ -622,7 +489,7 @@ final class TcpWire implements RemoteWire, PolledWire, Runnable {
         if (type == Frame.PONG) {
             return NOTHING;
         }
-        return fail(requester.answer(input, at, type, payload, payloadAddress), type == Frame.REFUSE);
+        return life.fail(requester.answer(input, at, type, payload, payloadAddress), type == Frame.REFUSE);
     }
 
     /// Makes the input as large as it gets, if it has not room for so many bytes.
@@ -655,20 +522,12 @@ final class TcpWire implements RemoteWire, PolledWire, Runnable {
         } finally {
             own.sendLock().unlock();
         }
-        own.failHead(this, WorkCompletionStatus.RETRY_EXC_ERR, answerIsLate);
-        own.failHead(this, WorkCompletionStatus.RNR_RETRY_EXC_ERR, receiveIsLate);
-    }
-
-    private boolean answerIsLate() {
-        return requester.isLate(nowNanos, responseNanos);
-    }
-
-    private boolean receiveIsLate() {
-        return requester.lacksReceive() && nowNanos - requester.notReadyNanos() >= own.receiverNotReadyNanos();
+        life.failOverdue(nowNanos);
     }
 
     /// Gets the last answers to the peer: an end that closes with input unread would have them thrown away.
-    private void linger() {
+    @Override
+    public void linger() {
         long deadline = NicClock.nanos() + LINGER_NANOS;
         boolean shut = false;
         ByteBuffer sink = ByteBuffer.allocate(INPUT_MIN);
@@ -686,7 +545,7 @@ final class TcpWire implements RemoteWire, PolledWire, Runnable {
             }
         } catch (IOException | RuntimeException e) {
             // The peer closed its end first, or broke: there is nobody to linger for.
-            LOG.log(System.Logger.Level.DEBUG, "{0}: {1}", thread.getName(), e);
+            LOG.log(System.Logger.Level.DEBUG, "{0}: {1}", life.thread().getName(), e);
         }
     }
 
@@ -703,11 +562,12 @@ final class TcpWire implements RemoteWire, PolledWire, Runnable {
         return true;
     }
 
-    private void closeQuietly() {
+    @Override
+    public void release() {
         try (channel) {
             selector.close();
         } catch (IOException e) {
-            LOG.log(System.Logger.Level.DEBUG, "{0}: closing: {1}", thread.getName(), e);
+            LOG.log(System.Logger.Level.DEBUG, "{0}: closing: {1}", life.thread().getName(), e);
         }
     }
 }

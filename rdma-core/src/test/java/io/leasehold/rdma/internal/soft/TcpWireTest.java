@@ -5,13 +5,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.Link;
 import io.leasehold.rdma.internal.NicClock;
+import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 /// The life of a wire, apart from what travels on it.
 final class TcpWireTest {
@@ -32,6 +35,19 @@ final class TcpWireTest {
             wire.start();
             peer.close();
             ending.get(PATIENCE_NANOS, TimeUnit.NANOSECONDS);
+            assertThat(channel.isOpen()).isFalse();
+        }
+    }
+
+    @Test
+    @Timeout(60)
+    void nobodyWaitsForADiscardedWire() throws IOException {
+        try (Pair.Side side = new Pair.Side(DeviceOptions.soft().withLinks(Link.TCP), 64, options -> options);
+                SocketChannel channel = SocketChannel.open()) {
+            TcpWire wire = new TcpWire(((SoftQueuePair) side.queuePair).queues(), channel, side.queuePair.address(), new byte[0]);
+            wire.discard();
+            wire.breakOff("the test ends it");
+            wire.awaitEnd(NicClock.deadline(Duration.ofDays(1)));
             assertThat(channel.isOpen()).isFalse();
         }
     }
