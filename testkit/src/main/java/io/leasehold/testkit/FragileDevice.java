@@ -1,11 +1,6 @@
 package io.leasehold.testkit;
 
 import io.leasehold.rdma.AccessFlag;
-import io.leasehold.rdma.AsyncEvent;
-import io.leasehold.rdma.CompletionQueue;
-import io.leasehold.rdma.ConnectionHandler;
-import io.leasehold.rdma.DeviceAttributes;
-import io.leasehold.rdma.Listener;
 import io.leasehold.rdma.MemoryRegion;
 import io.leasehold.rdma.MemoryWindow;
 import io.leasehold.rdma.MemoryWindowType;
@@ -14,7 +9,6 @@ import io.leasehold.rdma.QueuePair;
 import io.leasehold.rdma.QueuePairOptions;
 import io.leasehold.rdma.QueuePairState;
 import io.leasehold.rdma.RdmaDevice;
-import io.leasehold.rdma.ResourceCounts;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.List;
@@ -22,20 +16,18 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 
 /// A device that passes everything on to another one of any provider, and whose connections a test can break at any moment, as
 /// when a cable is pulled. Its queue pairs are those of the other device, so nothing is slower or different in between.
 /// Thread-safe.
-public final class FragileDevice implements RdmaDevice {
+public final class FragileDevice extends ForwardingDevice {
     private static final Duration RECOVERY = Duration.ofSeconds(20);
 
-    private final RdmaDevice delegate;
     private final Set<QueuePair> queuePairs = ConcurrentHashMap.newKeySet();
 
     private FragileDevice(RdmaDevice delegate) {
-        this.delegate = delegate;
+        super(delegate);
     }
 
     /// A device that behaves as `delegate`, and closes it when it is closed.
@@ -78,43 +70,8 @@ public final class FragileDevice implements RdmaDevice {
     }
 
     @Override
-    public DeviceAttributes attributes() {
-        return delegate.attributes();
-    }
-
-    @Override
-    public boolean hasAtomics() {
-        return delegate.hasAtomics();
-    }
-
-    @Override
-    public ResourceCounts resources() {
-        return delegate.resources();
-    }
-
-    @Override
     public ProtectionDomain allocateProtectionDomain() {
-        return new Domain(this, delegate.allocateProtectionDomain());
-    }
-
-    @Override
-    public CompletionQueue createCompletionQueue(int capacity) {
-        return delegate.createCompletionQueue(capacity);
-    }
-
-    @Override
-    public Listener listen(ConnectionHandler handler) {
-        return delegate.listen(handler);
-    }
-
-    @Override
-    public void onAsyncEvent(Consumer<AsyncEvent> observer) {
-        delegate.onAsyncEvent(observer);
-    }
-
-    @Override
-    public void close() {
-        delegate.close();
+        return new Domain(this, delegate().allocateProtectionDomain());
     }
 
     /// Notes the queue pairs that are made of it.

@@ -1,22 +1,15 @@
 package io.leasehold.testkit;
 
-import io.leasehold.rdma.AsyncEvent;
 import io.leasehold.rdma.CompletionQueue;
 import io.leasehold.rdma.ConnectionHandler;
-import io.leasehold.rdma.ConnectionRequest;
-import io.leasehold.rdma.DeviceAttributes;
 import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.Listener;
 import io.leasehold.rdma.ProtectionDomain;
-import io.leasehold.rdma.QueuePair;
-import io.leasehold.rdma.QueuePairAddress;
 import io.leasehold.rdma.RdmaDevice;
-import io.leasehold.rdma.ResourceCounts;
 import io.leasehold.rdma.WorkCompletion;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// A device that passes everything on to another one and, when told to, lies in one way: for tests that show that a property
@@ -32,11 +25,10 @@ import org.jspecify.annotations.Nullable;
 /// Mutations about windows are for the device that has the memory. Some of them show only to a peer that is a mutant as well,
 /// if a healthy one; [Mutation] says which. A lie does not end at once with [#heal()]: what was bound wrongly stays so.
 /// Thread-safe as its delegate is.
-public final class MutantDevice implements RdmaDevice {
+public final class MutantDevice extends ForwardingDevice {
     /// The mutants of this JVM, by the identity of their devices.
     private static final Map<Long, MutantDevice> MUTANTS = new ConcurrentHashMap<>();
 
-    private final RdmaDevice delegate;
     private final Map<Integer, MutantWindow> windows = new ConcurrentHashMap<>();
     private final Map<Integer, MutantQueuePair> queuePairs = new ConcurrentHashMap<>();
     private final AtomicInteger turns = new AtomicInteger();
@@ -47,7 +39,7 @@ public final class MutantDevice implements RdmaDevice {
     private volatile CompletionWitness witness = WorkCompletion::status;
 
     private MutantDevice(RdmaDevice delegate) {
-        this.delegate = delegate;
+        super(delegate);
     }
 
     /// A device that behaves as `delegate`, and closes it when it is closed.
@@ -129,28 +121,13 @@ public final class MutantDevice implements RdmaDevice {
     }
 
     @Override
-    public DeviceAttributes attributes() {
-        return delegate.attributes();
-    }
-
-    @Override
-    public boolean hasAtomics() {
-        return delegate.hasAtomics();
-    }
-
-    @Override
-    public ResourceCounts resources() {
-        return delegate.resources();
-    }
-
-    @Override
     public ProtectionDomain allocateProtectionDomain() {
         if (mutation != Mutation.IGNORE_DOMAIN) {
-            return new MutantDomain(this, delegate.allocateProtectionDomain(), false);
+            return new MutantDomain(this, delegate().allocateProtectionDomain(), false);
         }
         synchronized (this) {
             if (onlyDomain == null) {
-                onlyDomain = delegate.allocateProtectionDomain();
+                onlyDomain = delegate().allocateProtectionDomain();
             }
             return new MutantDomain(this, onlyDomain, true);
         }
@@ -158,45 +135,17 @@ public final class MutantDevice implements RdmaDevice {
 
     @Override
     public CompletionQueue createCompletionQueue(int capacity) {
-        return new MutantCompletionQueue(this, delegate.createCompletionQueue(capacity));
+        return new MutantCompletionQueue(this, delegate().createCompletionQueue(capacity));
     }
 
     @Override
     public Listener listen(ConnectionHandler handler) {
-        return delegate.listen(request -> handler.onRequest(new UnwrappingRequest(request)));
-    }
-
-    @Override
-    public void onAsyncEvent(Consumer<AsyncEvent> newObserver) {
-        delegate.onAsyncEvent(newObserver);
+        return delegate().listen(request -> handler.onRequest(unwrapping(request, MutantQueuePair.class)));
     }
 
     @Override
     public void close() {
         MUTANTS.values().remove(this);
-        delegate.close();
-    }
-
-    /// Hands the delegate its own queue pair.
-    private record UnwrappingRequest(ConnectionRequest request) implements ConnectionRequest {
-        @Override
-        public QueuePairAddress remote() {
-            return request.remote();
-        }
-
-        @Override
-        public byte[] privateData() {
-            return request.privateData();
-        }
-
-        @Override
-        public void accept(QueuePair queuePair, byte[] privateData) {
-            request.accept(queuePair instanceof MutantQueuePair mutant ? mutant.delegate() : queuePair, privateData);
-        }
-
-        @Override
-        public void reject(String reason) {
-            request.reject(reason);
-        }
+        delegate().close();
     }
 }

@@ -4,8 +4,6 @@ import io.leasehold.rdma.AccessFlag;
 import io.leasehold.rdma.AsyncEvent;
 import io.leasehold.rdma.CompletionQueue;
 import io.leasehold.rdma.ConnectionHandler;
-import io.leasehold.rdma.ConnectionRequest;
-import io.leasehold.rdma.DeviceAttributes;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.Hostility;
 import io.leasehold.rdma.Link;
@@ -15,12 +13,11 @@ import io.leasehold.rdma.MemoryWindow;
 import io.leasehold.rdma.MemoryWindowType;
 import io.leasehold.rdma.ProtectionDomain;
 import io.leasehold.rdma.QueuePair;
-import io.leasehold.rdma.QueuePairAddress;
 import io.leasehold.rdma.QueuePairOptions;
 import io.leasehold.rdma.QueuePairState;
 import io.leasehold.rdma.RdmaDevice;
-import io.leasehold.rdma.ResourceCounts;
 import io.leasehold.rdma.WorkCompletion;
+import io.leasehold.testkit.ForwardingDevice;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -33,16 +30,15 @@ import java.util.function.Consumer;
 ///
 /// What a peer does to it runs on the peer's thread, up to where this process would notice: its handlers run on threads of its own,
 /// and not while it is stopped. So nobody is held up by who sleeps or has died, as with devices in different machines.
-public final class SimulatedDevice implements RdmaDevice {
+public final class SimulatedDevice extends ForwardingDevice {
     private final Simulation simulation;
     private final SimulatedProcess owner;
-    private final RdmaDevice delegate;
     private final List<QueuePair> queuePairs = new ArrayList<>();
 
     private SimulatedDevice(Simulation simulation, SimulatedProcess owner, RdmaDevice delegate) {
+        super(delegate);
         this.simulation = simulation;
         this.owner = owner;
-        this.delegate = delegate;
         delegate.onAsyncEvent(event -> simulation.note(owner, event));
     }
 
@@ -76,65 +72,24 @@ public final class SimulatedDevice implements RdmaDevice {
     }
 
     @Override
-    public DeviceAttributes attributes() {
-        return delegate.attributes();
-    }
-
-    @Override
-    public boolean hasAtomics() {
-        return delegate.hasAtomics();
-    }
-
-    @Override
-    public ResourceCounts resources() {
-        return delegate.resources();
-    }
-
-    @Override
     public ProtectionDomain allocateProtectionDomain() {
-        return new Domain(this, delegate.allocateProtectionDomain());
+        return new Domain(this, delegate().allocateProtectionDomain());
     }
 
     @Override
     public CompletionQueue createCompletionQueue(int capacity) {
-        return new Completions(simulation, owner, delegate.createCompletionQueue(capacity), new AtomicInteger());
+        return new Completions(simulation, owner, delegate().createCompletionQueue(capacity), new AtomicInteger());
     }
 
     @Override
     public Listener listen(ConnectionHandler handler) {
-        return delegate.listen(request -> owner.start("connection request", () -> handler.onRequest(new Request(request))));
+        return delegate().listen(request -> owner.start("connection request",
+                () -> handler.onRequest(unwrapping(request, SimulatedQueuePair.class))));
     }
 
     @Override
     public void onAsyncEvent(Consumer<AsyncEvent> observer) {
-        delegate.onAsyncEvent(event -> owner.start("event", () -> observer.accept(event)));
-    }
-
-    @Override
-    public void close() {
-        delegate.close();
-    }
-
-    private record Request(ConnectionRequest delegate) implements ConnectionRequest {
-        @Override
-        public QueuePairAddress remote() {
-            return delegate.remote();
-        }
-
-        @Override
-        public byte[] privateData() {
-            return delegate.privateData();
-        }
-
-        @Override
-        public void accept(QueuePair queuePair, byte[] privateData) {
-            delegate.accept(((SimulatedQueuePair) queuePair).delegate(), privateData);
-        }
-
-        @Override
-        public void reject(String reason) {
-            delegate.reject(reason);
-        }
+        delegate().onAsyncEvent(event -> owner.start("event", () -> observer.accept(event)));
     }
 
     private record Domain(SimulatedDevice device, ProtectionDomain delegate) implements ProtectionDomain {
