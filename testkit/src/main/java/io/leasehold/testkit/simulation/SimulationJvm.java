@@ -1,11 +1,11 @@
 package io.leasehold.testkit.simulation;
 
+import io.leasehold.testsupport.Jvm;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.jar.Attributes;
 import java.util.jar.JarEntry;
@@ -25,17 +25,13 @@ public final class SimulationJvm {
     /// @param directory where its agent is written; nobody needs it when the JVM has ended
     public static ProcessBuilder of(Path directory, Class<?> main, List<String> arguments) throws IOException {
         Path agent = writeAgent(directory);
-        List<String> command = new ArrayList<>(List.of(Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-javaagent:" + agent, "--add-opens=java.base/java.lang=ALL-UNNAMED",
-                "--add-opens=java.base/java.util.concurrent=ALL-UNNAMED", "--enable-native-access=ALL-UNNAMED",
+        return Jvm.of(main).shortLived().options("-javaagent:" + agent, "--add-opens=java.base/java.lang=ALL-UNNAMED",
+                "--add-opens=java.base/java.util.concurrent=ALL-UNNAMED",
                 // Threads of a killed process never end; they are garbage like anything else.
                 "-Djdk.trackAllThreads=false",
                 // The order in which sets of objects without a hash code are gone through must not depend on what was before.
                 "-XX:+UnlockExperimentalVMOptions", "-XX:hashCode=2",
-                "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xmx1g", "-Xlog:cds=off", "-Xlog:cds+dynamic=off",
-                "-cp", System.getProperty("java.class.path"), main.getName()));
-        command.addAll(arguments);
-        return new ProcessBuilder(command).inheritIO();
+                "-Xmx1g", "-Xlog:cds=off", "-Xlog:cds+dynamic=off").arguments(arguments).builder().inheritIO();
     }
 
     /// The agent is a manifest and the class that the JDK's own classes call; the rest is on the class path.
