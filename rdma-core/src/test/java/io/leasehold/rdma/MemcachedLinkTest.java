@@ -1,8 +1,11 @@
 package io.leasehold.rdma;
 
+import static io.leasehold.rdma.RendezvousFixtures.conf;
+import static io.leasehold.rdma.RendezvousFixtures.publisherOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.leasehold.testsupport.Memcached;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -18,18 +21,17 @@ import org.junit.jupiter.api.Timeout;
 final class MemcachedLinkTest {
     private static final InetAddress FIRST = InetAddress.ofLiteral("127.0.0.1");
     private static final InetAddress SECOND = InetAddress.ofLiteral("127.0.0.2");
-    private static final Duration TIMEOUT = Duration.ofSeconds(2);
     private static final Duration LONG = Duration.ofSeconds(20);
 
     @Test
     void publishedValuesFollowTheServerToANewAddress() throws IOException {
         AtomicReference<InetAddress> current = new AtomicReference<>(FIRST);
-        try (MemcachedProcess old = MemcachedProcess.start();
-                MemcachedProcess moved = old.startTwinAt(SECOND.getHostAddress());
-                Rendezvous reader = Rendezvous.memcached(moved.conf(), "c", LONG);
-                Rendezvous publisher = MemcachedRendezvous.connect(new MemcachedConf("registry", old.conf().port()), "c", TIMEOUT,
-                        Duration.ofSeconds(3), _ -> new InetAddress[] {current.get()})) {
-            publisher.publish("node/0", new byte[] {1});
+        try (Memcached old = Memcached.start();
+                Memcached moved = old.startTwinAt(SECOND.getHostAddress());
+                Rendezvous reader = Rendezvous.memcached(conf(moved), "c", LONG);
+                Rendezvous publisher = publisherOf("node/0", new byte[] {1},
+                        timeout -> MemcachedRendezvous.connect(new MemcachedConf("registry", old.port()), "c", timeout,
+                                Duration.ofSeconds(3), _ -> new InetAddress[] {current.get()}))) {
             old.kill();
             assertThatThrownBy(() -> publisher.lookup("node/0")).isInstanceOf(RendezvousException.class);
             current.set(SECOND);
@@ -60,8 +62,8 @@ final class MemcachedLinkTest {
     }
 
     private static void assertKeepsItsClient(Duration timeout, MemcachedLink.Resolver resolver) throws Exception {
-        try (MemcachedProcess server = MemcachedProcess.start();
-                MemcachedLink link = new MemcachedLink(server.conf(), FIRST, LONG, resolver)) {
+        try (Memcached server = Memcached.start();
+                MemcachedLink link = new MemcachedLink(conf(server), FIRST, LONG, resolver)) {
             MemcachedClient before = link.client(Deadline.after(timeout));
             link.markSuspect();
             assertThat(link.client(Deadline.after(timeout))).isSameAs(before);

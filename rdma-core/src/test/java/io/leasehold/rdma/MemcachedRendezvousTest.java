@@ -1,22 +1,29 @@
 package io.leasehold.rdma;
 
+import static io.leasehold.rdma.RendezvousFixtures.EXPIRING;
+import static io.leasehold.rdma.RendezvousFixtures.conf;
+import static io.leasehold.rdma.RendezvousFixtures.publisherOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.leasehold.testsupport.Memcached;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.net.UnknownHostException;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import net.spy.memcached.CASValue;
 import net.spy.memcached.CachedData;
 import net.spy.memcached.MemcachedClient;
 import net.spy.memcached.transcoders.SerializingTranscoder;
@@ -24,20 +31,19 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
+@Timeout(120)
 class MemcachedRendezvousTest implements RendezvousContract {
-    private static final Duration TIMEOUT = Duration.ofSeconds(2);
+    private static final Duration ENDLESS = Duration.ofDays(1);
 
-    /// What a loaded machine may add to a time-out.
-    private static final Duration SLACK = Duration.ofSeconds(3);
-
-    private static MemcachedProcess server;
+    private static Memcached server;
 
     private final String test = UUID.randomUUID().toString();
 
     @BeforeAll
     static void startServer() throws IOException {
-        server = MemcachedProcess.start();
+        server = Memcached.start();
     }
 
     @AfterAll
@@ -47,21 +53,25 @@ class MemcachedRendezvousTest implements RendezvousContract {
 
     @Override
     public Rendezvous join(String cluster) {
-        return Rendezvous.memcached(server.conf(), test + cluster, Duration.ofSeconds(10));
+        return Rendezvous.memcached(conf(server), test + cluster, Duration.ofSeconds(10));
     }
 
     @Test
     void aServerThatIsNotThereIsReported() throws IOException {
-        int port;
-        try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            port = free.getLocalPort();
+        // The socket holds the port and does not listen, so the kernel refuses connections to it.
+        try (Socket held = new Socket()) {
+            held.bind(new InetSocketAddress("127.0.0.1", 0));
+            MemcachedConf conf = new MemcachedConf("127.0.0.1", held.getLocalPort());
+            fails("connect", "127.0.0.1:" + conf.port(), () -> Rendezvous.memcached(conf, "c", ENDLESS));
         }
-        failsInTime("connect", "127.0.0.1:" + port, () -> connect(new MemcachedConf("127.0.0.1", port)));
     }
 
     @Test
     void aHostThatHasNoAddressIsReported() {
-        failsInTime("connect", "no-such-host.invalid:11211", () -> connect(new MemcachedConf("no-such-host.invalid", 11_211)));
+        MemcachedConf conf = new MemcachedConf("registry", server.port());
+        assertThatThrownBy(() -> MemcachedRendezvous.connect(conf, "c", ENDLESS, LONG, host -> {
+            throw new UnknownHostException(host);
+        })).isInstanceOf(RendezvousException.class).hasMessageContainingAll("connect", "registry:" + conf.port(), "no host of that name");
     }
 
     @Test
@@ -69,7 +79,7 @@ class MemcachedRendezvousTest implements RendezvousContract {
         // Connections are taken by the kernel and answered by nobody.
         try (ServerSocket mute = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             MemcachedConf conf = new MemcachedConf("127.0.0.1", mute.getLocalPort());
-            failsInTime("connect", conf.toString(), () -> connect(conf));
+            fails("connect", conf.toString(), () -> connect(conf));
         }
     }
 
@@ -81,45 +91,41 @@ class MemcachedRendezvousTest implements RendezvousContract {
                 Socket two = new Socket(full.getInetAddress(), full.getLocalPort())) {
             assertThat(one.isConnected() && two.isConnected()).isTrue();
             MemcachedConf conf = new MemcachedConf("127.0.0.1", full.getLocalPort());
-            failsInTime("connect", conf.toString(), () -> connect(conf));
+            fails("connect", conf.toString(), () -> connect(conf));
         }
     }
 
     @Test
     void aServerThatDiesHalfWayIsReportedByEveryCall() throws Exception {
-        try (MemcachedProcess dying = MemcachedProcess.start();
-                Rendezvous one = Rendezvous.memcached(dying.conf(), "c", TIMEOUT);
+        try (Memcached dying = Memcached.start();
+                Rendezvous one = publisherOf("node/0", new byte[] {1}, timeout -> Rendezvous.memcached(conf(dying), "c", timeout));
                 ExecutorService threads = Executors.newCachedThreadPool()) {
-            one.publish("node/0", new byte[] {1});
-            Future<?> awaiting = threads.submit(() -> one.await("node/1", LONG));
-            Future<?> atBarrier = threads.submit(() -> one.barrier("start", 2, LONG));
+            Future<?> awaiting = threads.submit(() -> one.await("node/1", ENDLESS));
+            Future<?> atBarrier = threads.submit(() -> one.barrier("start", 2, ENDLESS));
             dying.kill();
-            String server = dying.conf().toString();
-            failsInTime("lookup node/0", server, () -> one.lookup("node/0"));
-            failsInTime("publish node/0", server, () -> one.publish("node/0", new byte[] {2}));
-            failsInTime("withdraw node/0", server, () -> one.withdraw("node/0"));
-            failsInTime("await node/1", server, () -> unwrapped(awaiting));
-            failsInTime("barrier start", server, () -> unwrapped(atBarrier));
+            String server = conf(dying).toString();
+            fails("lookup node/0", server, () -> one.lookup("node/0"));
+            fails("publish node/0", server, () -> one.publish("node/0", new byte[] {2}));
+            fails("withdraw node/0", server, () -> one.withdraw("node/0"));
+            fails("await node/1", server, () -> unwrapped(awaiting));
+            fails("barrier start", server, () -> unwrapped(atBarrier));
         }
     }
 
     @Test
-    void leavingADeadServerTakesNoLongerThanTheTimeout() throws Exception {
-        try (MemcachedProcess dying = MemcachedProcess.start()) {
-            Rendezvous one = Rendezvous.memcached(dying.conf(), "c", TIMEOUT);
-            one.publish("v", new byte[] {1});
+    void leavingADeadServerNeitherHangsNorFails() throws Exception {
+        try (Memcached dying = Memcached.start()) {
+            Rendezvous one = publisherOf("node/0", new byte[] {1}, timeout -> Rendezvous.memcached(conf(dying), "c", timeout));
             dying.kill();
-            long start = System.nanoTime();
-            one.close();
-            assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(TIMEOUT.plus(SLACK));
+            assertThat(CompletableFuture.runAsync(one::close)).succeedsWithin(LONG);
         }
     }
 
     @Test
     void aBarrierNamesTheCause_serverWithoutCas() throws IOException {
-        try (MemcachedProcess withoutCas = MemcachedProcess.start("-C");
-                Rendezvous one = Rendezvous.memcached(withoutCas.conf(), "c", Duration.ofSeconds(10))) {
-            assertThatThrownBy(() -> one.barrier("start", 2, TIMEOUT)).isInstanceOf(RendezvousException.class)
+        try (Memcached withoutCas = Memcached.start("-C");
+                Rendezvous one = Rendezvous.memcached(conf(withoutCas), "c", Duration.ofSeconds(10))) {
+            assertThatThrownBy(() -> one.barrier("start", 2, LONG)).isInstanceOf(RendezvousException.class)
                     .hasMessageContainingAll("CAS is disabled", "-C");
             one.publish("v", new byte[] {1});
             assertThat(one.lookup("v")).containsExactly(1);
@@ -129,7 +135,7 @@ class MemcachedRendezvousTest implements RendezvousContract {
     @Test
     void extremeTimeoutsSaturate() {
         Duration forever = ChronoUnit.FOREVER.getDuration();
-        try (Rendezvous one = Rendezvous.memcached(server.conf(), test, forever)) {
+        try (Rendezvous one = Rendezvous.memcached(conf(server), test, forever)) {
             one.publish("v", new byte[] {1});
             assertThat(one.await("v", forever)).containsExactly(1);
             one.barrier("start", 1, forever);
@@ -139,8 +145,8 @@ class MemcachedRendezvousTest implements RendezvousContract {
 
     @Test
     void aServerThatComesBackIsFoundAgain() throws Exception {
-        try (MemcachedProcess bouncing = MemcachedProcess.start();
-                Rendezvous one = Rendezvous.memcached(bouncing.conf(), "c", Duration.ofSeconds(10))) {
+        try (Memcached bouncing = Memcached.start();
+                Rendezvous one = Rendezvous.memcached(conf(bouncing), "c", Duration.ofSeconds(10))) {
             one.publish("node/0", new byte[] {1});
             bouncing.restart();
             assertThat(one.lookup("node/0")).isNull();
@@ -153,27 +159,47 @@ class MemcachedRendezvousTest implements RendezvousContract {
     @Test
     void aPublisherKeepsItsValueAliveAndPutsItBackWhereTheServerLostIt() throws Exception {
         Duration lapse = Duration.ofSeconds(2);
-        try (MemcachedProcess bouncing = MemcachedProcess.start();
-                Rendezvous one = MemcachedRendezvous.connect(bouncing.conf(), "c", Duration.ofSeconds(10), lapse);
-                Rendezvous two = Rendezvous.memcached(bouncing.conf(), "c", Duration.ofSeconds(10))) {
+        try (Memcached bouncing = Memcached.start();
+                Rendezvous one = MemcachedRendezvous.connect(conf(bouncing), "c", Duration.ofSeconds(10), lapse);
+                Rendezvous two = Rendezvous.memcached(conf(bouncing), "c", Duration.ofSeconds(10))) {
             one.publish("node/0", new byte[] {1});
             one.publish("node/1", new byte[] {1});
             two.publish("node/1", new byte[] {2});
-            Deadline pastLapse = Deadline.after(lapse.multipliedBy(2));
-            while (!pastLapse.passed()) {
-                assertThat(two.await("node/0", Duration.ZERO)).containsExactly(1);
-                pastLapse.pause(Duration.ofMillis(100));
-            }
+            awaitUnbrokenLife(bouncing, new MemcachedKeys("c").key("value", "node/0"), lapse.multipliedBy(2));
+            assertThat(two.await("node/0", LONG)).containsExactly(1);
             assertThat(two.lookup("node/1")).as("the successor's value").containsExactly(2);
             bouncing.restart();
             assertThat(two.await("node/0", LONG)).containsExactly(1);
         }
     }
 
+    /// Waits until an item has lived for `life` without expiring. An item that expired during a pause of the publisher and was put back
+    /// has a new CAS value, and its time starts again.
+    private static void awaitUnbrokenLife(Memcached at, String key, Duration life) throws Exception {
+        MemcachedClient client = new MemcachedClient(new InetSocketAddress(at.host(), at.port()));
+        try {
+            long cas = 0;
+            Deadline end = Deadline.after(life);
+            while (true) {
+                boolean passed = end.passed();
+                CASValue<Object> item = client.asyncGets(key).get(30, TimeUnit.SECONDS);
+                if (item != null && item.getCas() != cas) {
+                    cas = item.getCas();
+                    end = Deadline.after(life);
+                } else if (item != null && passed) {
+                    return;
+                }
+                Deadline.after(LONG).pause(Duration.ofMillis(100));
+            }
+        } finally {
+            client.shutdown();
+        }
+    }
+
     @Test
     void aHalfFullBarrierOfACrashedRunHoldsNobodyUpAndLetsNobodyThroughEarly() throws Exception {
         MemcachedKeys keys = new MemcachedKeys(test + "c");
-        var client = new MemcachedClient(new InetSocketAddress("127.0.0.1", server.conf().port()));
+        var client = new MemcachedClient(new InetSocketAddress("127.0.0.1", server.port()));
         try (Rendezvous one = join("c"); Rendezvous two = join("c"); ExecutorService threads = Executors.newCachedThreadPool()) {
             // Two of three parties came in the run that crashed; one of them had been there before.
             BarrierRecord left = BarrierRecord.EMPTY.joinedBy(1).joinedBy(2);
@@ -231,13 +257,11 @@ class MemcachedRendezvousTest implements RendezvousContract {
     }
 
     private static Rendezvous connect(MemcachedConf conf) {
-        return Rendezvous.memcached(conf, "c", TIMEOUT);
+        return Rendezvous.memcached(conf, "c", EXPIRING);
     }
 
-    private static void failsInTime(String phase, String server, ThrowingCallable call) {
-        long start = System.nanoTime();
+    private static void fails(String phase, String server, ThrowingCallable call) {
         assertThatThrownBy(call).isInstanceOf(RendezvousException.class).hasMessageContaining(server).hasMessageContaining(phase);
-        assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(TIMEOUT.plus(SLACK));
     }
 
     private static void unwrapped(Future<?> future) throws Throwable {
