@@ -13,6 +13,11 @@
   <name>Leasehold rdma-core</name>
   <description>Verbs in Java: the software fabric, the libibverbs provider, rendezvous</description>
 
+  <properties>
+    <!-- The longest tests wait for timeouts, so a second JVM runs the others meanwhile. -->
+    <forkCount>2</forkCount>
+  </properties>
+
   <dependencies>
     <!-- Starts child JVMs and memcached. -->
     <dependency>

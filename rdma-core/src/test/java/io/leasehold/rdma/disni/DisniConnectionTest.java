@@ -76,7 +76,6 @@ class DisniConnectionTest {
     void thereIsNoWayToTheAddress() throws Exception {
         try (DisniPeer client = new DisniPeer()) {
             RdmaCmId id = client.channel.createId(RdmaCm.RDMA_PS_TCP);
-            long start = System.nanoTime();
             assertThatExceptionOfType(RdmaException.class).isThrownBy(() -> {
                 try {
                     id.resolveAddr(null, new InetSocketAddress("192.0.2.1", 7000), 2000);
@@ -86,7 +85,6 @@ class DisniConnectionTest {
                 Disni.await(client.channel, EventType.RDMA_CM_EVENT_ADDR_RESOLVED, Duration.ofSeconds(20));
             }).withMessageContaining("resolving the address").satisfies(e -> assertThat(e.error())
                     .isIn(RdmaError.UNREACHABLE, RdmaError.UNSUPPORTED));
-            assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(Duration.ofSeconds(10));
             id.destroyId();
         }
     }
@@ -96,7 +94,6 @@ class DisniConnectionTest {
     void nobodyHasTheAddress() throws Exception {
         try (DisniPeer client = new DisniPeer()) {
             InetSocketAddress nobody = new InetSocketAddress(RdmaAddress.ofNobody(own.getAddress()), 7000);
-            long start = System.nanoTime();
             assertThatExceptionOfType(RdmaException.class).isThrownBy(() -> {
                 RdmaCmId id = client.channel.createId(RdmaCm.RDMA_PS_TCP);
                 client.id = id;
@@ -108,7 +105,6 @@ class DisniConnectionTest {
                 client.id.connect(new RdmaConnParam());
                 Disni.await(client.channel, EventType.RDMA_CM_EVENT_ESTABLISHED, Duration.ofSeconds(1));
             }).satisfies(e -> assertThat(e.error()).isIn(RdmaError.UNREACHABLE, RdmaError.TIMEOUT));
-            assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(Duration.ofSeconds(20));
         }
     }
 

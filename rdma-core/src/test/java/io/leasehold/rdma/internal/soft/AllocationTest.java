@@ -7,6 +7,7 @@ import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.Link;
 import io.leasehold.rdma.PostStatus;
 import io.leasehold.rdma.SendBatch;
+import io.leasehold.testsupport.Tier;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.management.ManagementFactory;
@@ -19,7 +20,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 final class AllocationTest {
     private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
     private static final int WARM_UP = 20_000;
-    private static final int ROUNDS = 10_000;
+    private static final int ROUNDS = Tier.of(2_000, 10_000);
     private static final int REQUESTS = 6;
     private static final int ATTEMPTS = 5;
     // A lock that two threads want at once makes a node of 32 bytes to queue in: two a round are allowed to each thread. The

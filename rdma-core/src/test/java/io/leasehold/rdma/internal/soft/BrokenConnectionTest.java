@@ -12,6 +12,7 @@ import io.leasehold.rdma.PostStatus;
 import io.leasehold.rdma.QueuePairState;
 import io.leasehold.rdma.SendBatch;
 import io.leasehold.rdma.WorkCompletionStatus;
+import io.leasehold.testsupport.Tier;
 import java.lang.foreign.ValueLayout;
 import java.time.Duration;
 import java.util.EnumSet;
@@ -24,7 +25,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Timeout(120)
 final class BrokenConnectionTest {
     private static final Duration PATIENCE = Duration.ofSeconds(10);
-    private static final int LIVES = 60;
+    private static final int LIVES = Tier.of(20, 60);
     private static final int DEPTH = 12;
     private static final int FAILURES = 3;
     private static final long RECEIVE = 99;

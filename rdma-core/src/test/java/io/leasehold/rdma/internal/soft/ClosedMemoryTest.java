@@ -10,6 +10,7 @@ import io.leasehold.rdma.MemoryRegion;
 import io.leasehold.rdma.PostStatus;
 import io.leasehold.rdma.SendBatch;
 import io.leasehold.rdma.WorkCompletionStatus;
+import io.leasehold.testsupport.Tier;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -25,7 +26,7 @@ final class ClosedMemoryTest {
 
     /// More than malloc keeps: it is unmapped at once when its arena is closed.
     private static final int LARGE_BYTES = 40 << 20;
-    private static final int ROUNDS = 8;
+    private static final int ROUNDS = Tier.of(2, 8);
 
     /// Registered memory ought to outlive its region. If it does not, requests on the way fail, and the process lives.
     @ParameterizedTest

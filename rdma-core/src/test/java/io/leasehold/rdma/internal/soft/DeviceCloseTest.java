@@ -12,6 +12,7 @@ import io.leasehold.rdma.RdmaDevice;
 import io.leasehold.rdma.RdmaError;
 import io.leasehold.rdma.RdmaException;
 import io.leasehold.rdma.ResourceCounts;
+import io.leasehold.testsupport.Tier;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.EnumSet;
@@ -24,7 +25,7 @@ import org.junit.jupiter.api.Test;
 
 /// A device is closed while threads make objects on it: nothing is left, and they are told.
 final class DeviceCloseTest {
-    private static final int ROUNDS = 300;
+    private static final int ROUNDS = Tier.of(50, 300);
 
     @Test
     void nothingIsMadeBehindTheBackOfClose() throws Exception {

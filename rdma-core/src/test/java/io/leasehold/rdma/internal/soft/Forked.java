@@ -1,12 +1,10 @@
 package io.leasehold.rdma.internal.soft;
 
+import io.leasehold.testsupport.Jvm;
 import java.io.BufferedReader;
-import java.io.File;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
-import java.util.List;
 
 /// Another JVM that runs one class of the tests; it ends with this object, and by itself when its standard input does.
 ///
@@ -15,12 +13,7 @@ import java.util.List;
 record Forked(Process process, BufferedReader output) implements AutoCloseable {
     /// Starts it.
     static Forked run(Class<?> main, String... arguments) throws IOException {
-        String classPath = System.getProperty("surefire.test.class.path", System.getProperty("java.class.path"));
-        List<String> command = new ArrayList<>(List.of(
-                System.getProperty("java.home") + File.separator + "bin" + File.separator + "java", "-Xmx256m",
-                "--enable-native-access=ALL-UNNAMED", "-cp", classPath, main.getName()));
-        command.addAll(List.of(arguments));
-        Process process = new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
+        Process process = Jvm.of(main).options("-Xmx256m").arguments(arguments).start();
         return new Forked(process, process.inputReader(StandardCharsets.UTF_8));
     }
 

@@ -12,6 +12,7 @@ import io.leasehold.rdma.QueuePairOptions;
 import io.leasehold.rdma.QueuePairState;
 import io.leasehold.rdma.WorkCompletionStatus;
 import io.leasehold.rdma.internal.NicClock;
+import io.leasehold.testsupport.Tier;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
@@ -129,7 +130,7 @@ final class FormerLifeTest {
     @Test
     void aQueuePairIsClosedForAllWhoCloseIt() throws Exception {
         try (var side = new Pair.Side(DeviceOptions.soft(), 64, options -> options)) {
-            for (int round = 0; round < 2000; round++) {
+            for (int round = 0; round < Tier.of(400, 2000); round++) {
                 CompletionQueue completions = side.device.createCompletionQueue(4);
                 QueuePair queuePair = side.domain.createQueuePair(QueuePairOptions.of(completions, completions));
                 var both = new CyclicBarrier(2);
@@ -181,7 +182,7 @@ final class FormerLifeTest {
             channel = dial(listener, side, 60_000);
             asked.await();
         }
-        assertThat(Answer.read(channel, NicClock.deadline(Duration.ofSeconds(2))).refusal()).isNotNull();
+        assertThat(Answer.read(channel, NicClock.deadline(PATIENCE)).refusal()).isNotNull();
         channel.close();
     }
 

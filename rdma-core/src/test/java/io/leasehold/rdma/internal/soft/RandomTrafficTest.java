@@ -8,6 +8,7 @@ import io.leasehold.rdma.Link;
 import io.leasehold.rdma.PostStatus;
 import io.leasehold.rdma.SendBatch;
 import io.leasehold.rdma.WorkCompletionOpcode;
+import io.leasehold.testsupport.Tier;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.time.Duration;
@@ -24,7 +25,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Timeout(120)
 final class RandomTrafficTest {
     private static final int HALF = 1 << 20;
-    private static final int ROUNDS = 150;
+    private static final int ROUNDS = Tier.of(40, 150);
 
     @ParameterizedTest
     @CsvSource({"LOCAL, false, 1", "LOCAL, true, 2", "TCP, false, 3", "TCP, false, 4", "TCP, true, 5",

@@ -17,6 +17,7 @@ import io.leasehold.rdma.RemoteKey;
 import io.leasehold.rdma.SendBatch;
 import io.leasehold.rdma.WorkCompletion;
 import io.leasehold.rdma.WorkCompletionStatus;
+import io.leasehold.testsupport.Tier;
 import java.lang.foreign.Arena;
 import java.lang.foreign.ValueLayout;
 import java.time.Duration;
@@ -42,7 +43,7 @@ final class RevocationTest {
     void nothingIsWrittenAfterwards(Link link, Way way, boolean hostile) throws InterruptedException {
         var options = DeviceOptions.soft().withLinks(link)
                 .withHostility(hostile ? Hostility.unpleasant(5) : Hostility.NONE);
-        for (int round = 0; round < 30; round++) {
+        for (int round = 0; round < Tier.of(5, 30); round++) {
             try (var pair = new Pair(options, 2 * BYTES)) {
                 round(pair, way);
             }

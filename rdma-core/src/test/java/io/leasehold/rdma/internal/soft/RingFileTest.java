@@ -3,6 +3,7 @@ package io.leasehold.rdma.internal.soft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.leasehold.testsupport.Tier;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -81,7 +82,7 @@ final class RingFileTest {
 
     @Test
     void whoeverLooksWhileItIsUnmapped_isNotInterrupted() throws Exception {
-        for (int round = 0; round < 1_000; round++) {
+        for (int round = 0; round < Tier.of(200, 1_000); round++) {
             RingFile file = RingFile.create(directory.resolve(NAME), 1, 2);
             file.unlink();
             var input = new RingInput(file);

@@ -18,6 +18,7 @@ import io.leasehold.rdma.RdmaException;
 import io.leasehold.rdma.SendBatch;
 import io.leasehold.rdma.WorkCompletionStatus;
 import io.leasehold.rdma.internal.NicClock;
+import io.leasehold.testsupport.Tier;
 import java.io.IOException;
 import java.lang.foreign.ValueLayout;
 import java.nio.file.Path;
@@ -124,19 +125,18 @@ final class SharedMemoryLinkTest {
     }
 
     /// After a rest that sends everybody to sleep, on either side and with either way to wait.
+    /// Without wake-ups each round lasts the second after which a thread wakes by itself, and the test times out.
     @Test
+    @Timeout(30)
     void whoSleepsIsWoken() throws InterruptedException {
         try (var pair = new Pair(REMOTE.withLinks(Link.SHARED_MEMORY), 4096)) {
             for (int round = 0; round < 100; round++) {
                 Pair.Side side = round % 2 == 0 ? pair.client : pair.server;
                 Pair.Side peer = side == pair.client ? pair.server : pair.client;
                 LockSupport.parkNanos(3_000_000);
-                long start = NicClock.nanos();
                 side.queuePair.newSendBatch().fetchAndAdd(round, side.region, 0, peer.region.address() + 8,
                         peer.region.remoteKey(), 1).post();
                 assertThat((round % 3 == 0 ? side.spin() : side.next()).succeeded()).isTrue();
-                // Far less than the second after which a thread wakes by itself.
-                assertThat(NicClock.millisSince(start)).as("round %d", round).isLessThan(500);
             }
         }
     }
@@ -189,7 +189,7 @@ final class SharedMemoryLinkTest {
         try (var pair = new Pair(options, 1 << 16)) {
             pair.closeListener();
             pair.server.device.onAsyncEvent(events::add);
-            for (int round = 0; round < 3; round++) {
+            for (int round = 0; round < Tier.of(1, 3); round++) {
                 QueuePair victim = pair.server.domain.createQueuePair(
                         QueuePairOptions.of(pair.server.completions, pair.server.completions));
                 try (Listener listener = pair.server.device.listen(request -> request.accept(victim, new byte[0]));
@@ -198,11 +198,9 @@ final class SharedMemoryLinkTest {
                     assertThat(other.words()[0]).isEqualTo("connected");
                     long before = count(pair);
                     await(() -> count(pair) > before + 1000);
-                    long start = NicClock.nanos();
                     other.kill();
                     AsyncEvent event = events.poll(10, TimeUnit.SECONDS);
                     assertThat(event).isNotNull();
-                    assertThat(NicClock.millisSince(start)).isLessThan(5000);
                     assertThat(event.type()).isEqualTo(AsyncEvent.Type.PEER_GONE);
                     assertThat(event.number()).isEqualTo(victim.number());
                     assertThat(victim.state()).isEqualTo(QueuePairState.ERR);

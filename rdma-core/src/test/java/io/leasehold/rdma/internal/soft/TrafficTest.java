@@ -188,7 +188,7 @@ final class TrafficTest {
             var one = side.domain.createQueuePair(io.leasehold.rdma.QueuePairOptions.of(side.completions, side.completions));
             one.toInit();
             one.toReadyToReceive(one.address());
-            one.toReadyToSend(Duration.ofSeconds(1));
+            one.toReadyToSend(Duration.ofSeconds(30));
             one.newSendBatch().compareAndSwap(5, side.region, 0, side.region.address() + 8, side.region.remoteKey(), 0, 42)
                     .post();
             assertThat(side.next().succeeded()).isTrue();

@@ -36,6 +36,7 @@ import java.lang.foreign.MemorySegment;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.net.SocketTimeoutException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -434,9 +435,12 @@ final class BreakdownTest {
                 strangers.add(new Socket(address.host(), address.port()));
             }
             try (var last = new Socket(address.host(), address.port())) {
-                // Well before a stranger's time to say something is over.
-                last.setSoTimeout(5_000);
+                last.setSoTimeout(60_000);
                 assertThat(last.getInputStream().read()).as("the end of the stream").isEqualTo(-1);
+                // An older connection is still open, so the limit closed this one, and not the timeout of the handshake.
+                Socket oldest = strangers.getFirst();
+                oldest.setSoTimeout(1);
+                assertThatExceptionOfType(SocketTimeoutException.class).isThrownBy(() -> oldest.getInputStream().read());
             }
         } finally {
             for (Socket stranger : strangers) {

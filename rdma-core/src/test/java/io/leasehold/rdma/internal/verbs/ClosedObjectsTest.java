@@ -16,6 +16,7 @@ import io.leasehold.rdma.RemoteKey;
 import io.leasehold.rdma.ResourceCounts;
 import io.leasehold.rdma.SendBatch;
 import io.leasehold.rdma.WorkCompletion;
+import io.leasehold.testsupport.Tier;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
@@ -36,7 +37,7 @@ import org.junit.jupiter.api.Timeout;
 /// Whatever is closed, and in whatever order: nothing of it reaches the library any more, where it would be memory that was freed.
 @Timeout(180)
 final class ClosedObjectsTest {
-    private static final int ROUNDS = 150;
+    private static final int ROUNDS = Tier.of(30, 150);
     private static final int USERS = 2;
 
     private static final Set<AccessFlag> ALL = EnumSet.allOf(AccessFlag.class);

@@ -274,7 +274,7 @@ final class CmChannelTest {
         List<Future<CmEvent>> waiting = new ArrayList<>();
         try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
             for (int i = 0; i < threads; i++) {
-                waiting.add(executor.submit(() -> channel.next(SOON)));
+                waiting.add(executor.submit(() -> channel.next(Duration.ofMinutes(1))));
             }
             // It runs at once only if those before it have given their carriers back.
             executor.submit(() -> {
@@ -283,7 +283,7 @@ final class CmChannelTest {
                     fake.happen(CmEvent.Type.ADDR_RESOLVED, fake.lastId(), 0, 0, NOTHING);
                 }
                 return id;
-            }).get(SOON.toMillis() / 2, TimeUnit.MILLISECONDS);
+            }).get(30, TimeUnit.SECONDS);
             for (Future<CmEvent> one : waiting) {
                 assertThat(one.get(SOON.toMillis(), TimeUnit.MILLISECONDS)).isNotNull();
             }
