@@ -13,6 +13,11 @@
   <name>Leasehold testkit</name>
   <description>Conformance contracts, simulated cluster and history checkers</description>
 
+  <properties>
+    <!-- The contracts wait for timeouts on every link, so two JVMs finish sooner. -->
+    <forkCount>2</forkCount>
+  </properties>
+
   <dependencies>
     <!-- Starts child JVMs and memcached. -->
     <dependency>

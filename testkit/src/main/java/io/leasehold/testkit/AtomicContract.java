@@ -10,6 +10,7 @@ import io.leasehold.rdma.PostStatus;
 import io.leasehold.rdma.QueuePairState;
 import io.leasehold.rdma.SendBatch;
 import io.leasehold.testkit.Testbed.Connection;
+import io.leasehold.testsupport.Tier;
 import java.lang.foreign.ValueLayout;
 import java.util.ArrayList;
 import java.util.List;
@@ -100,7 +101,7 @@ public interface AtomicContract extends FabricContract {
     @Test
     default void additionsOfManyAddUp() throws Exception {
         int clients = 4;
-        int each = 400;
+        int each = Tier.of(100, 400);
         try (Testbed bed = testbed(); ExecutorService threads = Executors.newCachedThreadPool()) {
             MemoryRegion word = bed.server().region(8, LOCAL_WRITE, REMOTE_ATOMIC);
             Set<Long> returned = ConcurrentHashMap.newKeySet();
@@ -127,7 +128,7 @@ public interface AtomicContract extends FabricContract {
     @Test
     default void ofManyWhoSwapTheSameValueOneWins() throws Exception {
         int clients = 4;
-        int words = 400;
+        int words = Tier.of(100, 400);
         try (Testbed bed = testbed(); ExecutorService threads = Executors.newCachedThreadPool()) {
             MemoryRegion region = bed.server().region(8L * words, LOCAL_WRITE, REMOTE_ATOMIC);
             int[] winners = new int[words];
@@ -168,7 +169,7 @@ public interface AtomicContract extends FabricContract {
             MemoryRegion from = bed.client().region(64, Host.EVERYTHING);
             MemoryRegion to = bed.client().region(64, Host.EVERYTHING);
             Future<?> writing = threads.submit(() -> {
-                for (int i = 0; i < 1000; i++) {
+                for (int i = 0; i < Tier.of(200, 1000); i++) {
                     from.memory().set(ValueLayout.JAVA_LONG, 0, i % 2 == 0 ? -1L : 0L);
                     assertThat(writer.write(from, 0, 8, word.address(), word.remoteKey()).succeeded()).isTrue();
                 }

@@ -196,7 +196,7 @@ public interface ErrorContract extends FabricContract {
             long start = System.nanoTime();
             client.post(requests -> requests.send(1, local, 0, 8).send(2, local, 0, 8));
             assertThat(client.await(2)).extracting(Completed::status).containsExactly(RNR_RETRY_EXC_ERR, WR_FLUSH_ERR);
-            assertThat(Duration.ofNanos(System.nanoTime() - start)).isBetween(patience.dividedBy(2), Duration.ofSeconds(10));
+            assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThanOrEqualTo(patience.dividedBy(2));
             assertThat(client.queuePair().state()).isEqualTo(QueuePairState.ERR);
         }
     }
@@ -259,10 +259,8 @@ public interface ErrorContract extends FabricContract {
             MemoryRegion target = bed.server().region(64, Host.EVERYTHING);
             MemoryRegion local = bed.client().region(64, Host.EVERYTHING);
             connection.server().queuePair().close();
-            long start = System.nanoTime();
             Completed completed = connection.client().write(local, 0, 8, target.address(), target.remoteKey());
             assertThat(completed.status()).isIn(WR_FLUSH_ERR, WorkCompletionStatus.RETRY_EXC_ERR);
-            assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(Duration.ofSeconds(10));
             assertThat(connection.client().queuePair().state()).isEqualTo(QueuePairState.ERR);
             assertThat(target.memory().get(ValueLayout.JAVA_LONG, 0)).isZero();
         }

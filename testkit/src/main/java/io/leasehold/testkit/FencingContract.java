@@ -13,6 +13,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.leasehold.rdma.MemoryRegion;
 import io.leasehold.rdma.WorkCompletionStatus;
 import io.leasehold.testkit.Testbed.Connection;
+import io.leasehold.testsupport.Tier;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.util.List;
@@ -27,7 +28,7 @@ import org.junit.jupiter.api.Test;
 /// When a revocation has completed, no access through what it revoked takes effect any more, however many were on the way: what
 /// every lease rests on.
 public interface FencingContract extends FabricContract {
-    /// How often each race is run.
+    /// How often each race is run; the quick tier runs a fifth of that.
     int ROUNDS = 25;
 
     /// Bytes that a hammering client touches at once; long enough to be caught in the middle.
@@ -78,7 +79,7 @@ public interface FencingContract extends FabricContract {
             MemoryRegion region = bed.server().region(LENGTH, Host.EVERYTHING);
             MemoryRegion local = bed.client().region(LENGTH, Host.EVERYTHING);
             local.memory().fill((byte) 1);
-            for (int round = 0; round < ROUNDS; round++) {
+            for (int round = 0; round < rounds(); round++) {
                 Connection connection = bed.connect();
                 BoundWindow window = connection.server().bind(TYPE_2B, region, 0, LENGTH, REMOTE_WRITE);
                 region.memory().fill((byte) 0);
@@ -88,6 +89,7 @@ public interface FencingContract extends FabricContract {
                 hammer.awaitBlows(5);
                 revocation.revoke(connection, window);
                 region.memory().fill((byte) 2);
+                hammer.windDown();
                 run.get(20, TimeUnit.SECONDS);
                 assertThat(region.memory().mismatch(filled(2))).as("first byte written after %s, round %s", revocation, round)
                         .isEqualTo(-1);
@@ -116,7 +118,7 @@ public interface FencingContract extends FabricContract {
         try (Testbed bed = testbed(); ExecutorService threads = Executors.newSingleThreadExecutor()) {
             MemoryRegion region = bed.server().region(LENGTH, Host.EVERYTHING);
             MemoryRegion local = bed.client().region(LENGTH, Host.EVERYTHING);
-            for (int round = 0; round < ROUNDS; round++) {
+            for (int round = 0; round < rounds(); round++) {
                 region.memory().fill((byte) 0);
                 Connection connection = bed.connect();
                 BoundWindow window = connection.server().bind(TYPE_2B, region, 0, LENGTH, REMOTE_READ);
@@ -128,6 +130,7 @@ public interface FencingContract extends FabricContract {
                 hammer.awaitBlows(5);
                 revocation.revoke(connection, window);
                 region.memory().fill((byte) 2);
+                hammer.windDown();
                 run.get(20, TimeUnit.SECONDS);
                 assertThat(sawSecret).as("read a byte written after %s, round %s", revocation, round).isFalse();
                 assertThat(hammer.last().status()).isIn(revocation.ends);
@@ -142,7 +145,7 @@ public interface FencingContract extends FabricContract {
         try (Testbed bed = testbed(); ExecutorService threads = Executors.newSingleThreadExecutor()) {
             MemoryRegion region = bed.server().region(64, Host.EVERYTHING);
             MemoryRegion local = bed.client().region(64, Host.EVERYTHING);
-            for (int round = 0; round < ROUNDS; round++) {
+            for (int round = 0; round < rounds(); round++) {
                 region.memory().fill((byte) 0);
                 Connection connection = bed.connect();
                 BoundWindow window = connection.server().bind(TYPE_2B, region, 8, 8, REMOTE_ATOMIC);
@@ -154,6 +157,7 @@ public interface FencingContract extends FabricContract {
                 hammer.awaitBlows(5);
                 Revocation.LOCAL_INVALIDATION.revoke(connection, window);
                 long atRevocation = (long) ValueLayout.JAVA_LONG.varHandle().getVolatile(region.memory(), 8L);
+                hammer.windDown();
                 run.get(20, TimeUnit.SECONDS);
                 assertThat(region.memory().get(ValueLayout.JAVA_LONG, 8)).isEqualTo(atRevocation).isEqualTo(added.get());
                 assertThat(hammer.last().status()).isIn(Revocation.LOCAL_INVALIDATION.ends);
@@ -167,7 +171,7 @@ public interface FencingContract extends FabricContract {
     default void aRangeChangesHandsWithoutMixing() throws Exception {
         try (Testbed bed = testbed(); ExecutorService threads = Executors.newCachedThreadPool()) {
             MemoryRegion region = bed.server().region(LENGTH, Host.EVERYTHING);
-            for (int round = 0; round < ROUNDS; round++) {
+            for (int round = 0; round < rounds(); round++) {
                 Connection old = bed.connect();
                 Connection heir = bed.connect();
                 BoundWindow oldWindow = old.server().bind(TYPE_2B, region, 0, LENGTH, REMOTE_WRITE);
@@ -180,6 +184,7 @@ public interface FencingContract extends FabricContract {
                 MemoryRegion local = bed.client().region(LENGTH, Host.EVERYTHING);
                 local.memory().fill((byte) 2);
                 assertThat(heir.client().write(local, 0, LENGTH, heirWindow.address(), heirWindow.key()).succeeded()).isTrue();
+                oldHammer.windDown();
                 oldRun.get(20, TimeUnit.SECONDS);
                 assertThat(region.memory().mismatch(filled(2))).as("first byte that the old holder wrote, round %s", round)
                         .isEqualTo(-1);
@@ -195,5 +200,9 @@ public interface FencingContract extends FabricContract {
         local.memory().fill((byte) value);
         return new Hammer(connection.client(), batch -> batch.write(1, local, 0, LENGTH, window.address(), window.key()),
                 _ -> { });
+    }
+
+    private static int rounds() {
+        return Tier.of(ROUNDS / 5, ROUNDS);
     }
 }

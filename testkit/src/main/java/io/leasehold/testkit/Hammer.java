@@ -9,12 +9,15 @@ import org.jspecify.annotations.Nullable;
 /// A client that sends the same request again and again until one fails: what a revocation races against.
 final class Hammer implements Runnable {
     /// A client that nobody stops gives up after this, so that a test of a broken fabric ends.
-    private static final Duration LONGEST = Duration.ofSeconds(5);
+    private static final Duration LONGEST = Duration.ofSeconds(30);
+    /// A correct fabric refuses the first request that is posted after a revocation.
+    private static final int REQUESTS_AFTER_REVOCATION = 100;
 
     private final Endpoint client;
     private final Consumer<SendBatch> request;
     private final Consumer<Completed> onSuccess;
     private final AtomicLong blows = new AtomicLong();
+    private volatile long limit = Long.MAX_VALUE;
     private volatile @Nullable Completed last;
 
     /// A client that has yet to [#run()].
@@ -30,7 +33,7 @@ final class Hammer implements Runnable {
     @Override
     public void run() {
         long start = System.nanoTime();
-        while (System.nanoTime() - start < LONGEST.toNanos()) {
+        while (blows.get() < limit && System.nanoTime() - start < LONGEST.toNanos()) {
             Completed completed = client.run(request);
             last = completed;
             blows.incrementAndGet();
@@ -44,6 +47,11 @@ final class Hammer implements Runnable {
     /// Waits until so many requests have completed.
     void awaitBlows(int count) {
         Await.until(Endpoint.PATIENCE, "the client has begun", () -> blows.get() >= count);
+    }
+
+    /// Limits the requests that the client still sends. The test calls this once the revocation has completed.
+    void windDown() {
+        limit = blows.get() + REQUESTS_AFTER_REVOCATION;
     }
 
     /// How the last request ended.

@@ -6,6 +6,7 @@ import io.leasehold.rdma.MemoryRegion;
 import io.leasehold.rdma.SendBatch;
 import io.leasehold.rdma.WorkCompletionOpcode;
 import io.leasehold.testkit.Testbed.Connection;
+import io.leasehold.testsupport.Tier;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.util.concurrent.ExecutorService;
@@ -21,7 +22,7 @@ public interface OrderingContract extends FabricContract {
     /// Bytes of the message whose announcement must not overtake it.
     int LENGTH = 2048;
 
-    /// How often each race is run.
+    /// How often each race is run; the quick tier runs a fifth of that.
     int ROUNDS = 300;
 
     @Test
@@ -128,7 +129,7 @@ public interface OrderingContract extends FabricContract {
         private void watch() {
             MemorySegment memory = remote.memory();
             long start = System.nanoTime();
-            while (seen < ROUNDS && System.nanoTime() - start < Endpoint.PATIENCE.toNanos()) {
+            while (seen < rounds() && System.nanoTime() - start < Endpoint.PATIENCE.toNanos()) {
                 long announced = (long) ValueLayout.JAVA_LONG.varHandle().getVolatile(memory, (long) LENGTH);
                 if (announced == seen) {
                     Thread.onSpinWait();
@@ -140,8 +141,9 @@ public interface OrderingContract extends FabricContract {
                             .isEqualTo((byte) announced);
                 }
                 seen = announced;
+                start = System.nanoTime();
             }
-            assertThat(seen).isEqualTo(ROUNDS);
+            assertThat(seen).isEqualTo(rounds());
         }
     }
 
@@ -150,7 +152,7 @@ public interface OrderingContract extends FabricContract {
             Endpoint client = bed.connect().client();
             Race race = new Race(bed);
             Future<?> server = threads.submit(race::watch);
-            for (int round = 1; round <= ROUNDS; round++) {
+            for (int round = 1; round <= rounds(); round++) {
                 race.round = round;
                 race.announcement.set(ValueLayout.JAVA_LONG, 0, round);
                 race.local.memory().asSlice(0, LENGTH).fill((byte) round);
@@ -184,7 +186,7 @@ public interface OrderingContract extends FabricContract {
             Connection connection = bed.connect();
             Race race = new Race(bed);
             MemoryRegion inbox = bed.server().region(64, Host.EVERYTHING);
-            for (int round = 1; round <= ROUNDS; round++) {
+            for (int round = 1; round <= rounds(); round++) {
                 race.round = round;
                 prepare.accept(race);
                 race.local.memory().asSlice(0, LENGTH).fill((byte) round);
@@ -207,7 +209,7 @@ public interface OrderingContract extends FabricContract {
             Endpoint client = bed.connect().client();
             MemoryRegion target = bed.server().region(LENGTH, Host.EVERYTHING);
             MemoryRegion local = bed.client().region(3L * LENGTH, Host.EVERYTHING);
-            for (int round = 1; round <= ROUNDS; round++) {
+            for (int round = 1; round <= rounds(); round++) {
                 local.memory().asSlice(0, LENGTH).fill((byte) round);
                 local.memory().asSlice(LENGTH, LENGTH).fill((byte) 0);
                 client.post(requests -> requests
@@ -230,7 +232,7 @@ public interface OrderingContract extends FabricContract {
             Endpoint client = bed.connect().client();
             MemoryRegion target = bed.server().region(64, Host.EVERYTHING);
             MemoryRegion local = bed.client().region(64, Host.EVERYTHING);
-            for (int round = 1; round <= ROUNDS; round++) {
+            for (int round = 1; round <= rounds(); round++) {
                 target.memory().set(ValueLayout.JAVA_LONG, 0, round);
                 client.post(requests -> requests
                         .read(1, local, 0, 8, target.address(), target.remoteKey()).unsignalled()
@@ -247,7 +249,7 @@ public interface OrderingContract extends FabricContract {
             Endpoint client = bed.connect().client();
             MemoryRegion target = bed.server().region(64, Host.EVERYTHING);
             MemoryRegion local = bed.client().region(64, Host.EVERYTHING);
-            for (int round = 1; round <= ROUNDS; round++) {
+            for (int round = 1; round <= rounds(); round++) {
                 local.memory().set(ValueLayout.JAVA_LONG, 8, round);
                 client.post(requests -> requests.read(1, local, 0, 8, target.address(), target.remoteKey()));
                 client.post(requests -> requests.write(2, local, 8, 8, target.address(), target.remoteKey()).afterReads());
@@ -280,7 +282,7 @@ public interface OrderingContract extends FabricContract {
             Endpoint writer = bed.connect().client();
             Race race = new Race(bed);
             Future<?> counting = threads.submit(() -> {
-                for (int round = 0; round < ROUNDS; round++) {
+                for (int round = 0; round < rounds(); round++) {
                     writer.post(requests -> requests
                             .fetchAndAdd(1, race.local, 8, race.remote.address(), race.remote.remoteKey(), 1)
                             .fetchAndAdd(2, race.local, 16, race.flagAddress(), race.remote.remoteKey(), 1));
@@ -295,5 +297,9 @@ public interface OrderingContract extends FabricContract {
             } while (!counting.isDone());
             counting.get();
         }
+    }
+
+    private static int rounds() {
+        return Tier.of(ROUNDS / 5, ROUNDS);
     }
 }

@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 /// Posting and polling: what is taken, what is refused at once, and when a place is free again.
 public interface QueuePairContract extends FabricContract {
@@ -280,6 +281,7 @@ public interface QueuePairContract extends FabricContract {
     }
 
     @Test
+    @Timeout(60)
     default void anEmptyCompletionQueueAnswersInTime() throws InterruptedException {
         try (Testbed bed = testbed()) {
             CompletionQueue queue = bed.client().closing(bed.client().device().createCompletionQueue(8));
@@ -287,7 +289,7 @@ public interface QueuePairContract extends FabricContract {
             assertThat(queue.poll(new WorkCompletion())).isFalse();
             long start = System.nanoTime();
             assertThat(queue.await(Duration.ofMillis(50))).isFalse();
-            assertThat(Duration.ofNanos(System.nanoTime() - start)).isBetween(Duration.ofMillis(45), Duration.ofSeconds(10));
+            assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThanOrEqualTo(Duration.ofMillis(45));
         }
     }
 

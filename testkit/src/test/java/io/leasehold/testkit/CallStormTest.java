@@ -23,6 +23,7 @@ import io.leasehold.rdma.ResourceCounts;
 import io.leasehold.rdma.SendBatch;
 import io.leasehold.rdma.WorkCompletion;
 import io.leasehold.rdma.WorkCompletionOpcode;
+import io.leasehold.testsupport.Tier;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
@@ -206,11 +207,17 @@ final class CallStormTest implements RunSeed.Reported {
     @ValueSource(booleans = {false, true})
     void aStormNoticesWhatIsNotPromised(boolean hangs) {
         Glass glass = new Glass(hangs);
-        CallStorm storm = new CallStorm(1, CallStormTest::isPromised).patience(Duration.ofSeconds(1)).type(Glass.class)
-                .with(Glass.class, glass);
+        CallStorm storm = new CallStorm(1, CallStormTest::isPromised).type(Glass.class).with(Glass.class, glass);
+        if (hangs) {
+            storm.patience(Duration.ofMillis(Tier.of(200, 1000)));
+        } else {
+            // The first call fails, so the storm needs no short timeout to end.
+            glass.close();
+        }
         try {
             assertThatThrownBy(() -> storm.blow(2, 1_000_000_000, glass)).hasMessageContaining("seed 1")
                     .hasMessageContaining(hangs ? "does not come back" : "Glass.use threw java.lang.NullPointerException");
+            Await.until(PATIENCE, "the storm has closed its object", () -> glass.closed);
         } finally {
             glass.closed = false;
         }

@@ -74,8 +74,13 @@ class MutantDeviceTest {
     void theContractsNoticeEachLie(Mutation mutation) {
         RdmaProviderContract liar = () -> device(mutation);
         assertThat(BITTEN).containsKey(mutation);
-        assertThat(BITTEN.get(mutation)).allSatisfy(clause -> assertThatThrownBy(() -> clause.holdsFor(liar))
-                .isInstanceOfAny(AssertionError.class, ExecutionException.class));
+        // These two faults last for 30 ms, and a busy machine may not run the client in that time.
+        int runs = mutation == Mutation.DELAY_INVALIDATION || mutation == Mutation.CLOSE_REGIONS_LATER ? 20 : 1;
+        assertThat(BITTEN.get(mutation)).allSatisfy(clause -> assertThatThrownBy(() -> {
+            for (int run = 0; run < runs; run++) {
+                clause.holdsFor(liar);
+            }
+        }).isInstanceOfAny(AssertionError.class, ExecutionException.class));
     }
 
     @Example
