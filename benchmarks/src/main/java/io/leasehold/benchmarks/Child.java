@@ -1,5 +1,6 @@
 package io.leasehold.benchmarks;
 
+import io.leasehold.testsupport.Jvm;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -38,18 +39,14 @@ final class Child implements AutoCloseable {
 
     /// Starts a main class of this program, which has to watch its standard input.
     static Child java(String name, Host host, List<String> options, Class<?> main, List<String> arguments) throws IOException {
-        List<String> command = new ArrayList<>(host.placed(Path.of(System.getProperty("java.home"), "bin", "java").toString()));
-        command.addAll(options);
-        command.addAll(List.of("--enable-native-access=ALL-UNNAMED", "-cp", System.getProperty("java.class.path"), main.getName()));
-        command.addAll(arguments);
+        List<String> command = host.placed(Jvm.of(main).options(options).arguments(arguments).command());
         return start(name, command, host);
     }
 
     /// Starts any other program.
     static Child program(String name, Host host, List<String> program) throws IOException {
         List<String> command = new ArrayList<>(List.of("sh", "-c", KEEPER, "keeper"));
-        command.addAll(host.placed(program.getFirst()));
-        command.addAll(program.subList(1, program.size()));
+        command.addAll(host.placed(program));
         return start(name, command, host);
     }
 

@@ -70,13 +70,13 @@ record Host(Path directory, int processor) implements AutoCloseable {
         return new Host(directory, number);
     }
 
-    /// The beginning of a command line that runs `program` in its place.
-    List<String> placed(String program) {
+    /// A command line that runs `program` in its place.
+    List<String> placed(List<String> program) {
         List<String> command = new ArrayList<>();
         if (processor != ANY) {
             command.addAll(List.of("taskset", "-c", Integer.toString(processor)));
         }
-        command.add(program);
+        command.addAll(program);
         return command;
     }
 

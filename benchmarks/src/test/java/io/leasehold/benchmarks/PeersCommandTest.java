@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.leasehold.testkit.Await;
+import io.leasehold.testsupport.Jvm;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -40,10 +41,9 @@ final class PeersCommandTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void serversStop_whenItIsStopped(boolean isKilled, @TempDir Path directory, @TempDir Path temporary) throws Exception {
-        Process bench = new ProcessBuilder(Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "--enable-native-access=ALL-UNNAMED", "-Djava.io.tmpdir=" + temporary, "-cp", System.getProperty("java.class.path"),
-                Bench.class.getName(), "peers", "--turn", "60000", "--peers", "REDIS_JEDIS", "--entries", "1000", "--no-queues",
-                "--mixes", "C", "--out", directory.toString())
+        Process bench = Jvm.of(Bench.class).shortLived().options("-Djava.io.tmpdir=" + temporary)
+                .arguments("peers", "--turn", "60000", "--peers", "REDIS_JEDIS", "--entries", "1000", "--no-queues",
+                        "--mixes", "C", "--out", directory.toString()).builder()
                 .redirectOutput(ProcessBuilder.Redirect.DISCARD).redirectError(ProcessBuilder.Redirect.DISCARD).start();
         try {
             // Redis with its keeper, which is two, a node, and three processes of clients.
