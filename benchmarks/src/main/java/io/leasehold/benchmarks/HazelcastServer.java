@@ -25,7 +25,7 @@ final class HazelcastServer implements Server {
     static HazelcastServer start(Host host) throws IOException {
         List<String> options = new ArrayList<>(OPENED);
         options.addAll(Peer.serverOptions());
-        return new HazelcastServer(JavaServer.start("hazelcast", host, options, List.of("hazelcast")));
+        return new HazelcastServer(JavaServer.start("hazelcast", host, options, ServerMain.class, List.of("hazelcast")));
     }
 
     /// What runs in the server's process.

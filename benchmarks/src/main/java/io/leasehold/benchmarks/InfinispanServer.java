@@ -20,7 +20,7 @@ final class InfinispanServer implements Server {
     }
 
     static InfinispanServer start(Host host) throws IOException {
-        return new InfinispanServer(JavaServer.start("infinispan", host, Peer.serverOptions(), List.of("infinispan")));
+        return new InfinispanServer(JavaServer.start("infinispan", host, Peer.serverOptions(), ServerMain.class, List.of("infinispan")));
     }
 
     /// What runs in the server's process.

@@ -7,7 +7,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// A server written in Java in a process of its own; see [ServerMain].
+/// A server written in Java in a process of its own.
 final class JavaServer implements AutoCloseable {
     private final Child child;
     private final String address;
@@ -19,9 +19,10 @@ final class JavaServer implements AutoCloseable {
 
     /// Starts one and waits until it can be reached.
     ///
+    /// @param main prints its address as its first line, and ends when its standard input does
     /// @throws IOException with what it complained about, if it does not start
-    static JavaServer start(String name, Host host, List<String> options, List<String> arguments) throws IOException {
-        Child child = Child.java(name, host, options, ServerMain.class, arguments);
+    static JavaServer start(String name, Host host, List<String> options, Class<?> main, List<String> arguments) throws IOException {
+        Child child = Child.java(name, host, options, main, arguments);
         BufferedReader output = new BufferedReader(new InputStreamReader(child.output(), StandardCharsets.UTF_8));
         @Nullable String address = output.readLine();
         if (address == null) {

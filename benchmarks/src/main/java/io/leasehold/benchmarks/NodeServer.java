@@ -30,7 +30,7 @@ final class NodeServer implements Server {
 
     private static NodeServer start(String kind, Host host, long megabytes) throws IOException {
         List<String> options = List.of("-Xmx512m", "-XX:MaxDirectMemorySize=" + (megabytes + 256) + "m");
-        return new NodeServer(JavaServer.start(kind, host, options, List.of(kind, Long.toString(megabytes))), megabytes);
+        return new NodeServer(JavaServer.start(kind, host, options, ServerMain.class, List.of(kind, Long.toString(megabytes))), megabytes);
     }
 
     String address() {

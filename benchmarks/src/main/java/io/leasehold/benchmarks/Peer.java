@@ -1,6 +1,7 @@
 package io.leasehold.benchmarks;
 
 import java.io.IOException;
+import java.io.PrintStream;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -56,12 +57,16 @@ enum Peer {
 
     /// The servers of a run, each started when it is first wanted. Redis serves all its clients.
     static final class Servers {
-        private final RunOptions.Setup setup;
+        private final Resources resources;
+        private final Host host;
+        private final PrintStream out;
         private final long megabytes;
         private final Map<Peer, Server> running = new EnumMap<>(Peer.class);
 
-        Servers(RunOptions.Setup setup, long megabytes) {
-            this.setup = setup;
+        Servers(Resources resources, Host host, PrintStream out, long megabytes) {
+            this.resources = resources;
+            this.host = host;
+            this.out = out;
             this.megabytes = megabytes;
         }
 
@@ -72,9 +77,9 @@ enum Peer {
         private <S extends Server> S server(Peer peer, Class<S> type, Start<S> start) throws IOException {
             Server server = running.get(peer);
             if (server == null) {
-                server = setup.resources().add(start.start());
+                server = resources.add(start.start());
                 running.put(peer, server);
-                setup.out().println(peer.program.isEmpty() ? peer.title + ": " + server.settings() : server.settings());
+                out.println(peer.program.isEmpty() ? peer.title + ": " + server.settings() : server.settings());
             }
             return type.cast(server);
         }
@@ -85,15 +90,15 @@ enum Peer {
                 case REDIS_JEDIS -> redis().jedis();
                 case REDIS_LETTUCE -> redis().lettuce();
                 case REDIS_LETTUCE_UNIX -> redis().lettuceOverUnixSocket();
-                case MEMCACHED -> server(MEMCACHED, MemcachedServer.class, () -> MemcachedServer.start(setup.servers(), megabytes))
+                case MEMCACHED -> server(MEMCACHED, MemcachedServer.class, () -> MemcachedServer.start(host, megabytes))
                         .spymemcached();
-                case HAZELCAST -> server(HAZELCAST, HazelcastServer.class, () -> HazelcastServer.start(setup.servers())).connector();
-                case INFINISPAN -> server(INFINISPAN, InfinispanServer.class, () -> InfinispanServer.start(setup.servers())).connector();
+                case HAZELCAST -> server(HAZELCAST, HazelcastServer.class, () -> HazelcastServer.start(host)).connector();
+                case INFINISPAN -> server(INFINISPAN, InfinispanServer.class, () -> InfinispanServer.start(host)).connector();
             };
         }
 
         private RedisServer redis() throws IOException {
-            return server(REDIS_JEDIS, RedisServer.class, () -> RedisServer.start(setup.servers()));
+            return server(REDIS_JEDIS, RedisServer.class, () -> RedisServer.start(host));
         }
     }
 }

@@ -57,7 +57,7 @@ final class PeersCommand implements Callable<Integer> {
             LeaseholdConnector connector = node.connector(link, Protection.STRUCTURE, workloads.cacheEntries());
             trials.addAll(trials(setup, OURS + StructuresCommand.subject(link), connector, true, true, wanted));
         }
-        Peer.Servers servers = new Peer.Servers(setup, megabytes);
+        Peer.Servers servers = new Peer.Servers(setup.resources(), setup.servers(), setup.out(), megabytes);
         boolean isRedisLoaded = false;
         for (Peer peer : peers) {
             if (peer.obstacle().isPresent()) {

@@ -160,7 +160,7 @@ final class ProtectionCommand implements Callable<Integer> {
     private void addRpc(RunOptions.Setup setup, List<Trial> trials) throws Exception {
         for (int bytes : workloads.values()) {
             JavaServer server = setup.resources().add(JavaServer.start("rpc-server-" + bytes, setup.servers(), Peer.serverOptions(),
-                    List.of("rpc")));
+                    ServerMain.class, List.of("rpc")));
             Worker worker = setup.worker("rpc-" + bytes, new RpcConnector(server.address(), link));
             MapTrials maps = new MapTrials(RPC, List.of(worker));
             maps.load(List.of(bytes), workloads.entries(), setup);

@@ -23,11 +23,6 @@ final class PeerTest {
 
     private final PrintStream out = new PrintStream(new ByteArrayOutputStream());
 
-    private RunOptions.Setup setup(Resources resources) throws Exception {
-        Host host = resources.add(Host.create());
-        return new RunOptions.Setup(resources, host, host, new Progress(out), out, System.nanoTime() + PATIENCE.toNanos());
-    }
-
     @ParameterizedTest
     @EnumSource(Peer.class)
     void peerDoesWhatItIsAskedTo(Peer peer) throws Exception {
@@ -35,7 +30,7 @@ final class PeerTest {
         assumeTrue(obstacle.isEmpty(), obstacle::get);
         long before = ProcessHandle.current().descendants().count();
         try (Resources resources = new Resources()) {
-            check(new Peer.Servers(setup(resources), MEGABYTES).connector(peer), peer.hasQueues());
+            check(new Peer.Servers(resources, resources.add(Host.create()), out, MEGABYTES).connector(peer), peer.hasQueues());
             assertThat(ProcessHandle.current().descendants().count()).isGreaterThan(before);
         }
         assertThat(ProcessHandle.current().descendants().count()).isEqualTo(before);
@@ -44,7 +39,7 @@ final class PeerTest {
     @Test
     void leaseholdDoesWhatItIsAskedTo() throws Exception {
         try (Resources resources = new Resources()) {
-            NodeServer node = resources.add(NodeServer.start(setup(resources).servers(), MEGABYTES));
+            NodeServer node = resources.add(NodeServer.start(resources.add(Host.create()), MEGABYTES));
             check(node.connector(Link.SHARED_MEMORY, Protection.STRUCTURE, 100), true);
         }
     }
