@@ -36,6 +36,12 @@
       <artifactId>leasehold-testkit</artifactId>
       <scope>test</scope>
     </dependency>
+    <!-- Starts child JVMs and memcached. -->
+    <dependency>
+      <groupId>io.leasehold</groupId>
+      <artifactId>leasehold-test-support</artifactId>
+      <scope>test</scope>
+    </dependency>
     <!-- Property tests. -->
     <dependency>
       <groupId>net.jqwik</groupId>

@@ -2,11 +2,12 @@ package io.leasehold.examples;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.Membership;
+import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NodeOptions;
+import io.leasehold.rdma.MemcachedConf;
 import io.leasehold.rdma.Rendezvous;
-import io.leasehold.testkit.MemcachedServer;
+import io.leasehold.testsupport.Memcached;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -21,13 +22,13 @@ final class HeirloomTest {
 
     @Test
     void whatHasANameOutlivesItsClient(@TempDir Path directory) throws Exception {
-        try (MemcachedServer board = MemcachedServer.start();
-                Rendezvous rendezvous = Rendezvous.memcached(board.conf(), "leasehold", PATIENCE);
+        try (Memcached board = Memcached.start();
+                Rendezvous rendezvous = Rendezvous.memcached(new MemcachedConf(board.host(), board.port()), "leasehold", PATIENCE);
                 MemoryNode first = MemoryNode.start(NodeOptions.ofMemory(16 << 20));
                 MemoryNode second = MemoryNode.start(NodeOptions.ofMemory(16 << 20).withNode(1));
                 Membership _ = first.join(rendezvous, Membership.PERIOD);
                 Membership _ = second.join(rendezvous, Membership.PERIOD)) {
-            Path conf = Files.writeString(directory.resolve("memcached.conf"), board.conf().host() + "\n" + board.conf().port() + "\n");
+            Path conf = Files.writeString(directory.resolve("memcached.conf"), board.host() + "\n" + board.port() + "\n");
             try (ChildProcess client = ChildProcess.start("client", Heirloom.class.getName(), List.of("1", conf.toString(), "test"))) {
                 assertThat(client.awaitFirstLine(PATIENCE)).isEqualTo("ready to be killed");
                 client.kill();

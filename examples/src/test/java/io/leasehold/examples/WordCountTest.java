@@ -6,9 +6,11 @@ import io.leasehold.lease.Cluster;
 import io.leasehold.lease.Membership;
 import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NodeOptions;
+import io.leasehold.rdma.MemcachedConf;
 import io.leasehold.rdma.Rendezvous;
-import io.leasehold.testkit.MemcachedServer;
 import io.leasehold.testkit.Signal;
+import io.leasehold.testsupport.Jvm;
+import io.leasehold.testsupport.Memcached;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -101,9 +103,10 @@ final class WordCountTest {
         String text = beginningOfBook();
         NodeOptions options = NodeOptions.ofMemory(64 << 20);
         List<AutoCloseable> opened = new ArrayList<>();
-        try (MemcachedServer memcached = MemcachedServer.start();
-                Rendezvous board = Rendezvous.memcached(memcached.conf(), "leasehold", Duration.ofSeconds(10))) {
-            Path conf = Files.writeString(directory.resolve("memcached.conf"), "127.0.0.1\n" + memcached.conf().port() + "\n");
+        try (Memcached memcached = Memcached.start();
+                Rendezvous board = Rendezvous.memcached(new MemcachedConf(memcached.host(), memcached.port()), "leasehold",
+                        Duration.ofSeconds(10))) {
+            Path conf = Files.writeString(directory.resolve("memcached.conf"), "127.0.0.1\n" + memcached.port() + "\n");
             try {
                 List<MemoryNode> nodes = new ArrayList<>();
                 for (int i = 2; i >= 0; i--) {
@@ -213,12 +216,8 @@ final class WordCountTest {
     }
 
     private Process start(List<String> javaOptions, String... arguments) throws IOException {
-        List<String> command = new ArrayList<>(List.of(Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "--enable-native-access=ALL-UNNAMED", "-cp", System.getProperty("java.class.path")));
-        command.addAll(javaOptions);
-        command.add(WordCount.class.getName());
-        command.addAll(List.of(arguments));
-        Process demo = new ProcessBuilder(command).redirectErrorStream(true).start();
+        Process demo = Jvm.of(WordCount.class).shortLived().options(javaOptions).arguments(arguments).builder()
+                .redirectErrorStream(true).start();
         started.add(demo);
         return demo;
     }

@@ -9,6 +9,7 @@ import io.leasehold.lease.Lease;
 import io.leasehold.lease.LeaseMode;
 import io.leasehold.lease.LeaseRequest;
 import io.leasehold.lease.Session;
+import io.leasehold.testsupport.Jvm;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.lang.foreign.Arena;
@@ -143,10 +144,7 @@ final class FaasTest {
     }
 
     private Process start(String... arguments) throws IOException {
-        List<String> command = new ArrayList<>(List.of(Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "--enable-native-access=ALL-UNNAMED", "-cp", System.getProperty("java.class.path"), Faas.class.getName()));
-        command.addAll(List.of(arguments));
-        Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
+        Process process = Jvm.of(Faas.class).shortLived().arguments(arguments).builder().redirectErrorStream(true).start();
         started.add(process);
         return process;
     }

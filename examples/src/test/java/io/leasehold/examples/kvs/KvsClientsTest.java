@@ -6,7 +6,9 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.leasehold.lease.Cluster;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
-import io.leasehold.testkit.MemcachedServer;
+import io.leasehold.rdma.MemcachedConf;
+import io.leasehold.testsupport.Jvm;
+import io.leasehold.testsupport.Memcached;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -75,11 +77,8 @@ final class KvsClientsTest {
     }
 
     private Process java(String mainClass, String... arguments) throws IOException {
-        List<String> command = new ArrayList<>(List.of(Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:TieredStopAtLevel=1", "-Xmx512m", "--enable-native-access=ALL-UNNAMED", "-cp", System.getProperty("java.class.path"),
-                mainClass));
-        command.addAll(List.of(arguments));
-        Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
+        Process process = Jvm.of(mainClass).shortLived().options("-Xmx512m").arguments(arguments).builder()
+                .redirectErrorStream(true).start();
         started.add(process);
         return process;
     }
@@ -148,13 +147,13 @@ final class KvsClientsTest {
 
     @Test
     void itemsLieInTheMemoryOfTheNodesThatRegister() throws Exception {
-        try (MemcachedServer board = MemcachedServer.start()) {
-            Path conf = Files.writeString(directory.resolve("memcached.conf"), board.conf().host() + "\n" + board.conf().port() + "\n");
+        try (Memcached board = Memcached.start()) {
+            Path conf = Files.writeString(directory.resolve("memcached.conf"), board.host() + "\n" + board.port() + "\n");
             for (int i = 0; i < 2; i++) {
                 java("io.leasehold.lease.NodeMain", "--memory", "64m", "--conf", conf.toString(), "--node", String.valueOf(i),
                         "--until-stdin-closes");
             }
-            try (Cluster cluster = Cluster.watch(board.conf(), "leasehold", PATIENCE)) {
+            try (Cluster cluster = Cluster.watch(new MemcachedConf(board.host(), board.port()), "leasehold", PATIENCE)) {
                 cluster.await(2, PATIENCE);
                 MemcachedClient client = spy(startServer("--conf", conf.toString()));
                 try (Session session = Session.connect(cluster, SessionOptions.defaults())) {
