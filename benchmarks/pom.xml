@@ -137,6 +137,15 @@
       <artifactId>leasehold-testkit</artifactId>
       <scope>test</scope>
     </dependency>
+    <!-- Checks the order of the packages. It uses the older SLF4J that the Redis clients bring. -->
+    <dependency>
+      <groupId>com.tngtech.archunit</groupId>
+      <artifactId>archunit</artifactId>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></exclusion>
+      </exclusions>
+    </dependency>
     <!-- Test engine. -->
     <dependency>
       <groupId>org.junit.jupiter</groupId>

@@ -1,5 +1,11 @@
 package io.leasehold.benchmarks;
 
+import io.leasehold.benchmarks.command.PeersCommand;
+import io.leasehold.benchmarks.command.PiecesCommand;
+import io.leasehold.benchmarks.command.ProtectionCommand;
+import io.leasehold.benchmarks.command.RecoveryCommand;
+import io.leasehold.benchmarks.command.ScalingCommand;
+import io.leasehold.benchmarks.command.StructuresCommand;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;

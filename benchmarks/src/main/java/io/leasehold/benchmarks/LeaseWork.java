@@ -42,7 +42,7 @@ public enum LeaseWork {
     GRANTS_64("grant + relinquish, batches of 64", 64);
 
     /// Of each range that is leased.
-    static final int RANGE_BYTES = 4096;
+    public static final int RANGE_BYTES = 4096;
     private static final int BYTES = 64;
     private static final int RANGES = 64;
     private static final Duration TERM = Duration.ofSeconds(1);
@@ -58,17 +58,17 @@ public enum LeaseWork {
         this.count = count;
     }
 
-    String title() {
+    public String title() {
         return title;
     }
 
     /// How many things one step does.
-    int count() {
+    public int count() {
         return count;
     }
 
     /// One step of the work; its resources end with the session.
-    interface Step {
+    public interface Step {
         void run();
     }
 
@@ -98,7 +98,7 @@ public enum LeaseWork {
     }
 
     /// Prepares the work.
-    Step on(Session session) {
+    public Step on(Session session) {
         RemoteAddress memory = session.allocate((long) RANGES * RANGE_BYTES);
         MemorySegment buffer = Arena.ofAuto().allocate(BYTES, Long.BYTES);
         return switch (this) {

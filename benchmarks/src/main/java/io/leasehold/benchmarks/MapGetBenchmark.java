@@ -1,5 +1,6 @@
 package io.leasehold.benchmarks;
 
+import io.leasehold.benchmarks.workload.Records;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.RemoteHashMap;
 import java.util.Objects;

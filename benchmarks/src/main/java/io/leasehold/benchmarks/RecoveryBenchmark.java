@@ -1,5 +1,6 @@
 package io.leasehold.benchmarks;
 
+import io.leasehold.benchmarks.worker.ForgottenLease;
 import io.leasehold.lease.RemoteAddress;
 import io.leasehold.lease.Session;
 import java.util.concurrent.TimeUnit;

@@ -2,6 +2,27 @@ package io.leasehold.benchmarks;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasehold.benchmarks.report.Measured;
+import io.leasehold.benchmarks.subject.LeaseholdConnector;
+import io.leasehold.benchmarks.subject.PlainRing;
+import io.leasehold.benchmarks.subject.RpcConnector;
+import io.leasehold.benchmarks.subject.RpcServer;
+import io.leasehold.benchmarks.worker.LoadMap;
+import io.leasehold.benchmarks.worker.ReadMap;
+import io.leasehold.benchmarks.worker.RunAccesses;
+import io.leasehold.benchmarks.worker.RunCrowd;
+import io.leasehold.benchmarks.worker.RunMap;
+import io.leasehold.benchmarks.worker.RunRecovery;
+import io.leasehold.benchmarks.worker.RunRegistrations;
+import io.leasehold.benchmarks.worker.Workbench;
+import io.leasehold.benchmarks.workload.Client;
+import io.leasehold.benchmarks.workload.Connector;
+import io.leasehold.benchmarks.workload.Distribution;
+import io.leasehold.benchmarks.workload.MapStore;
+import io.leasehold.benchmarks.workload.Mix;
+import io.leasehold.benchmarks.workload.Records;
+import io.leasehold.benchmarks.workload.Requests;
+import io.leasehold.benchmarks.workload.Workload;
 import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.Session;

@@ -3,6 +3,8 @@ package io.leasehold.benchmarks;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.leasehold.benchmarks.process.Host;
+import io.leasehold.benchmarks.subject.Peer;
 import io.leasehold.testkit.Await;
 import io.leasehold.testsupport.Jvm;
 import java.nio.file.Files;

@@ -1,0 +1,26 @@
+package io.leasehold.benchmarks.report;
+
+/// One subject in one cell: what is run once a round.
+public record Trial(String subject, Cell cell, Body body) {
+    /// What is measured.
+    public interface Body {
+        /// Runs for about so long and tells what it found.
+        void run(long nanos, Sink sink) throws Exception;
+
+        /// The same before anything counts.
+        default void warmUp(long nanos) throws Exception {
+            run(nanos, (_, _) -> {
+            });
+        }
+    }
+
+    /// Takes figures.
+    public interface Sink {
+        void add(Metric metric, double figure);
+    }
+
+    /// For people.
+    String label() {
+        return subject + ", " + cell.label();
+    }
+}

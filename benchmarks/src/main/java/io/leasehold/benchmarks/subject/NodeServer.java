@@ -1,0 +1,57 @@
+package io.leasehold.benchmarks.subject;
+
+import io.leasehold.benchmarks.process.Host;
+import io.leasehold.benchmarks.process.JavaServer;
+import io.leasehold.benchmarks.workload.Server;
+import io.leasehold.rdma.Link;
+import java.io.IOException;
+import java.util.List;
+
+/// A memory node in a process of its own, with all links.
+public final class NodeServer implements Server {
+    private final JavaServer server;
+    private final long megabytes;
+
+    private NodeServer(JavaServer server, long megabytes) {
+        this.server = server;
+        this.megabytes = megabytes;
+    }
+
+    public static NodeServer start(Host host, long megabytes) throws IOException {
+        return start("node", host, megabytes);
+    }
+
+    /// One whose sessions may hold so many leases that each block of a map can have one, and those of maps are an eighth of all.
+    public static NodeServer startForBlocks(Host host, long megabytes) throws IOException {
+        return start("node-for-blocks", host, megabytes);
+    }
+
+    /// One whose leases rest on memory regions.
+    public static NodeServer startWithRegions(Host host, long megabytes) throws IOException {
+        return start("node-with-regions", host, megabytes);
+    }
+
+    private static NodeServer start(String kind, Host host, long megabytes) throws IOException {
+        List<String> options = List.of("-Xmx512m", "-XX:MaxDirectMemorySize=" + (megabytes + 256) + "m");
+        return new NodeServer(JavaServer.start(kind, host, options, ServerMain.class, List.of(kind, Long.toString(megabytes))), megabytes);
+    }
+
+    public String address() {
+        return server.address();
+    }
+
+    /// How clients reach it.
+    public LeaseholdConnector connector(Link link, io.leasehold.structures.Protection protection, int cacheEntries) {
+        return new LeaseholdConnector(address(), link, protection, cacheEntries);
+    }
+
+    @Override
+    public String settings() {
+        return "memory node of " + megabytes + " MiB, provider soft";
+    }
+
+    @Override
+    public void close() {
+        server.close();
+    }
+}
