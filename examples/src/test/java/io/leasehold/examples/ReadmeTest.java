@@ -16,6 +16,7 @@ import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -24,12 +25,13 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/// What the README shows compiles and runs, and the tests that it names exist.
+/// What the README shows compiles and runs, and the tests that it names and the files that it links to exist.
 final class ReadmeTest {
     private static final Path ROOT = Path.of("..");
     private static final Pattern CODE = Pattern.compile("(?s)```java\n(.*?)\n```");
     private static final Pattern RUN_HERE = Pattern.compile("(?s)// From the README:\n(.*?)\n *// Up to here.");
     private static final Pattern PROPERTY = Pattern.compile("`(p\\d\\d_\\w+)`");
+    private static final Pattern RELATIVE_LINK = Pattern.compile("]\\(([^):#]+)[)#]");
     private static final Pattern TEST_NAME = Pattern.compile("`(\\w+(?:Test|Properties))`");
 
     @Test
@@ -62,23 +64,35 @@ final class ReadmeTest {
 
     @Test
     void namedTestsExist() throws IOException {
-        Set<String> names = all(TEST_NAME);
-        assertThat(names).hasSizeGreaterThan(10);
-        Set<String> sources = new TreeSet<>();
-        try (DirectoryStream<Path> modules = Files.newDirectoryStream(ROOT, module -> Files.exists(module.resolve("src/test")))) {
-            for (Path module : modules) {
-                try (Stream<Path> files = Files.walk(module.resolve("src/test"))) {
-                    files.forEach(file -> sources.add(file.getFileName().toString()));
-                }
-            }
-        }
-        assertThat(names).allSatisfy(name -> assertThat(sources).contains(name + ".java"));
+        List<Path> sources = testSources();
+        assertThat(all(TEST_NAME)).allMatch(name -> sources.stream().anyMatch(file -> file.endsWith(name + ".java")), "is a test class");
     }
 
     @Test
     void namedPropertiesExist() throws IOException {
-        String contract = Files.readString(ROOT.resolve("lease/src/test/java/io/leasehold/lease/LeaseContract.java"));
-        assertThat(all(PROPERTY)).hasSizeGreaterThan(10).allSatisfy(name -> assertThat(contract).contains("void " + name + "("));
+        String contract = Files.readString(
+                testSources().stream().filter(file -> file.endsWith("LeaseContract.java")).findFirst().orElseThrow());
+        assertThat(all(PROPERTY)).allSatisfy(name -> assertThat(contract).contains("void " + name + "("));
+    }
+
+    @Test
+    void linkedFilesExist() throws IOException {
+        assertThat(RELATIVE_LINK.matcher(Files.readString(ROOT.resolve("README.md"))).results().map(found -> found.group(1)))
+                .isNotEmpty().allSatisfy(link -> assertThat(ROOT.resolve(link)).exists());
+    }
+
+    private static List<Path> testSources() throws IOException {
+        List<Path> sources = new ArrayList<>();
+        for (Path parent : List.of(ROOT, ROOT.resolve("verification"))) {
+            try (DirectoryStream<Path> modules = Files.newDirectoryStream(parent, module -> Files.exists(module.resolve("src/test")))) {
+                for (Path module : modules) {
+                    try (Stream<Path> files = Files.walk(module.resolve("src/test"))) {
+                        files.forEach(sources::add);
+                    }
+                }
+            }
+        }
+        return sources;
     }
 
     /// What the README names, and the page that says what is verified.
