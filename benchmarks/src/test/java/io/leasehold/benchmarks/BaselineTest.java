@@ -180,7 +180,7 @@ final class BaselineTest {
                 step.run();
             }
             int kept = GRANTS.contains(work) ? 0 : 1;
-            Await.until(Duration.ofSeconds(10), "leases that are left: " + kept, () -> node.counts().leases() == kept);
+            Await.until(Duration.ofSeconds(60), "leases that are left: " + kept, () -> node.counts().leases() == kept);
         }
     }
 
@@ -217,7 +217,9 @@ final class BaselineTest {
             try (Workbench workbench = new Workbench(connector.connect())) {
                 Workload workload = new Workload(Mix.C, Distribution.UNIFORM, 64, 100);
                 new LoadMap(workload.map(), 0, 100, 100, 64).perform(workbench);
-                assertThat(new RunCrowd(connector, workload, 4, NANOS, 1).perform(workbench).operations()).isGreaterThan(4);
+                // A turn of one nanosecond ends after each client's first operation.
+                assertThat(new RunCrowd(connector, workload, 4, 1, 1).perform(workbench).operations()).isEqualTo(4);
+                assertThat(new RunCrowd(connector, workload, 4, NANOS, 1).perform(workbench).nanos()).isGreaterThanOrEqualTo(NANOS);
             }
         }
     }

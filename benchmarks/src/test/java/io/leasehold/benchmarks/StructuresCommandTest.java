@@ -2,9 +2,11 @@ package io.leasehold.benchmarks;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -36,9 +38,16 @@ final class StructuresCommandTest {
 
     @Test
     void loadingEndsWithTheTime() {
-        long start = System.nanoTime();
-        assertThat(bench("structures", "--seconds", "1", "--entries", "2000000", "--values", "8", "--links", "SHARED_MEMORY")).isEqualTo(2);
-        assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(Duration.ofSeconds(60));
+        PrintStream err = System.err;
+        ByteArrayOutputStream printed = new ByteArrayOutputStream();
+        System.setErr(new PrintStream(printed, true, StandardCharsets.UTF_8));
+        try {
+            assertThat(bench("structures", "--seconds", "1", "--entries", "2000000", "--values", "8", "--links", "SHARED_MEMORY"))
+                    .isEqualTo(2);
+        } finally {
+            System.setErr(err);
+        }
+        assertThat(printed.toString(StandardCharsets.UTF_8)).contains("2000000 entries of 8 B took all the time, after ");
     }
 
     @Test

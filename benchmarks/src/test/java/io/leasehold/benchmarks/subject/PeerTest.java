@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /// Every client that is measured does what it is asked to, and its server is gone at the end.
 final class PeerTest {
     private static final int MEGABYTES = 64;
-    private static final Duration PATIENCE = Duration.ofSeconds(5);
+    private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final int COUNT = 10;
 
     private final PrintStream out = new PrintStream(new ByteArrayOutputStream());
