@@ -175,6 +175,15 @@
           </annotationProcessorPaths>
         </configuration>
       </plugin>
+      <plugin>
+        <artifactId>maven-surefire-plugin</artifactId>
+        <configuration>
+          <!-- The tests start dozens of JVMs that live for seconds, and judge none of their measurements. -->
+          <environmentVariables>
+            <JDK_JAVA_OPTIONS>-XX:TieredStopAtLevel=1</JDK_JAVA_OPTIONS>
+          </environmentVariables>
+        </configuration>
+      </plugin>
       <!-- What bin/leasehold runs it with. -->
       <plugin>
         <artifactId>maven-dependency-plugin</artifactId>

@@ -2,6 +2,7 @@ package io.leasehold.benchmarks;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasehold.testsupport.Tier;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
@@ -10,9 +11,9 @@ import org.junit.jupiter.api.io.TempDir;
 final class ProtectionCommandTest {
     @Test
     void allSubjectsAreMeasured(@TempDir Path directory) throws Exception {
-        assertThat(Bench.commandLine().execute("protection", "--turn", "40", "--rounds", "1", "--warm-up", "0", "--entries", "1000",
-                "--values", "64", "--mixes", "A,D", "--distributions", "UNIFORM", "--modes", "WINDOW", "--out", directory.toString()))
-                .isZero();
+        assertThat(Bench.commandLine().execute("protection", "--turn", Tier.of("10", "40"), "--rounds", "1", "--warm-up", "0",
+                "--entries", Tier.of("200", "1000"), "--values", "64", "--mixes", "A,D", "--distributions", "UNIFORM", "--modes", "WINDOW",
+                "--out", directory.toString())).isZero();
         String written = Files.readString(directory.resolve("protection.csv"));
         for (String subject : new String[] {"none", "structure", "block", "structure on regions", "block on regions", "rpc"}) {
             assertThat(written).contains("map/64 in flight/A/uniform/64 B," + subject + ",ops/s,1,")

@@ -2,6 +2,7 @@ package io.leasehold.benchmarks;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasehold.testsupport.Tier;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
@@ -18,8 +19,9 @@ final class StructuresCommandTest {
     @Test
     void runsAndLeavesNoProcess(@TempDir Path directory) throws Exception {
         long before = ProcessHandle.current().descendants().count();
-        assertThat(bench("structures", "--turn", "40", "--rounds", "1", "--warm-up", "0.1", "--entries", "1000", "--values", "64",
-                "--mixes", "a,D,F", "--distributions", "zipfian", "--links", "SHARED_MEMORY", "--out", directory.toString())).isZero();
+        assertThat(bench("structures", "--turn", Tier.of("10", "40"), "--rounds", "1", "--warm-up", "0.1", "--entries", "1000",
+                "--values", "64", "--mixes", "a,D,F", "--distributions", "zipfian", "--links", "SHARED_MEMORY",
+                "--out", directory.toString())).isZero();
         assertThat(Files.readString(directory.resolve("structures.csv")))
                 .contains("map/one at a time/A/zipfian/64 B,shared memory,ops/s,1,")
                 .contains("map/64 in flight/D/latest/64 B").contains("map/paced/F/zipfian/64 B")

@@ -1,5 +1,6 @@
 package io.leasehold.benchmarks.subject;
 
+import io.leasehold.testsupport.Tier;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -11,7 +12,8 @@ public final class NodeMemory {
     /// What an entry takes beside its value: key, header, slot, and rounding.
     private static final long ENTRY_BYTES = 96;
     /// For queues, for what has been freed and may not be used yet, and for what clients keep in hand.
-    private static final long SPARE_MEGABYTES = 3072;
+    /// Quick tests need little of it, and a node takes seconds to zero the full amount.
+    private static final long SPARE_MEGABYTES = Tier.of(256, 3072);
     /// What a client needs at most for each place that it remembers: the size of its table is a power of two.
     private static final long PLACE_BYTES = 112;
     private static final Path MEMINFO = Path.of("/proc/meminfo");
