@@ -13,6 +13,11 @@
   <name>Leasehold examples</name>
   <description>Programs to copy from; bin/leasehold runs them</description>
 
+  <properties>
+    <!-- The tests often wait for child processes and their timeouts. -->
+    <forkCount>2</forkCount>
+  </properties>
+
   <dependencies>
     <!-- What the examples show. -->
     <dependency>

@@ -11,6 +11,7 @@ import io.leasehold.rdma.Rendezvous;
 import io.leasehold.testkit.Signal;
 import io.leasehold.testsupport.Jvm;
 import io.leasehold.testsupport.Memcached;
+import io.leasehold.testsupport.Tier;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -33,6 +34,8 @@ final class WordCountTest {
     private static final Path BOOK = Path.of("data", "king-james-bible.txt");
     /// Enough for a process to be killed meanwhile.
     private static final int BOOK_LINES = 15_000;
+    /// For tests in which nothing has to happen in the middle of the count.
+    private static final int FEWER_LINES = Tier.of(500, BOOK_LINES);
     private static final int PATIENCE_SECONDS = 120;
     private static final String OVERDUE = "did not stop in time";
     private static final Pattern PROCESS = Pattern.compile("^(leasehold node|consumer \\d+|producer \\d+).*\\bprocess (\\d+)$");
@@ -84,7 +87,7 @@ final class WordCountTest {
     /// Two hosts, on one.
     @Test
     void totalsAreRightOnBoth_twoHosts() throws Exception {
-        String text = beginningOfBook();
+        String text = beginningOfBook(BOOK_LINES);
         NodeOptions options = NodeOptions.ofMemory(256 << 20);
         try (MemoryNode node = MemoryNode.start(options.withDevice(options.device().withAddress("127.0.0.1", 0)))) {
             String[] common = {"--node", node.address().toString(), "--hosts", "2", "--producers", "1", "--consumers", "1"};
@@ -97,10 +100,10 @@ final class WordCountTest {
         }
     }
 
-    /// Twice in a row, on the same nodes and the same memcached.
+    /// In the long tier twice in a row, on the same nodes and the same memcached.
     @Test
     void totalsAreRight_threeNodesOfACluster() throws Exception {
-        String text = beginningOfBook();
+        String text = beginningOfBook(FEWER_LINES);
         NodeOptions options = NodeOptions.ofMemory(64 << 20);
         List<AutoCloseable> opened = new ArrayList<>();
         try (Memcached memcached = Memcached.start();
@@ -119,7 +122,7 @@ final class WordCountTest {
                     cluster.await(3, Duration.ofSeconds(30));
                 }
                 board.publish("node/0", nodes.getLast().address().toString().getBytes(StandardCharsets.UTF_8));
-                for (String run : List.of("first", "second")) {
+                for (String run : Tier.of(List.of("first"), List.of("first", "second"))) {
                     Process demo = start(List.of("-Dleasehold.cluster.run=" + run), "--conf", conf.toString(), text);
                     assertThat(output(demo)).contains("Every count equals").containsPattern("node 0 has [1-9][0-9,]{2,} KiB")
                             .containsPattern("node 1 has [1-9][0-9,]{2,} KiB").containsPattern("node 2 has [1-9][0-9,]{2,} KiB")
@@ -141,7 +144,7 @@ final class WordCountTest {
 
     @Test
     void totalsAreRight_consumerKilledHalfWay() throws Exception {
-        Process demo = start("--kill-consumer", beginningOfBook());
+        Process demo = start("--kill-consumer", beginningOfBook(BOOK_LINES));
         // It had counted chunks, so it was at work, and what it held is among the totals.
         assertThat(output(demo)).containsPattern("consumer 2: [1-9][0-9,]* chunks?, then it was killed")
                 .contains("was killed by signal 9", "Every count equals").doesNotContain(OVERDUE);
@@ -150,7 +153,7 @@ final class WordCountTest {
 
     @Test
     void totalsAreRight_consumerKilledFromOutside() throws Exception {
-        Process demo = start(beginningOfBook());
+        Process demo = start(beginningOfBook(FEWER_LINES));
         await(demo, "consumer 1").destroyForcibly();
         assertThat(output(demo)).contains("consumer 1", "was killed by signal 9", "Every count equals").doesNotContain(OVERDUE);
         assertThat(exitCode(demo)).isZero();
@@ -172,7 +175,7 @@ final class WordCountTest {
 
     @Test
     void failsSoon_nodeKilled() throws Exception {
-        Process demo = start(beginningOfBook());
+        Process demo = start(beginningOfBook(BOOK_LINES));
         ProcessHandle node = await(demo, "leasehold node");
         ProcessHandle consumer = await(demo, "consumer 1");
         node.destroyForcibly();
@@ -183,7 +186,7 @@ final class WordCountTest {
 
     @Test
     void childrenEnd_parentKilled() throws Exception {
-        Process demo = start(beginningOfBook());
+        Process demo = start(beginningOfBook(BOOK_LINES));
         List<ProcessHandle> children =
                 List.of(await(demo, "leasehold node"), await(demo, "consumer 1"), await(demo, "consumer 2"));
         demo.destroyForcibly();
@@ -203,10 +206,10 @@ final class WordCountTest {
         }
     }
 
-    private String beginningOfBook() throws IOException {
+    private String beginningOfBook(int lineCount) throws IOException {
         Path text = directory.resolve("beginning");
         try (Stream<String> lines = Files.lines(BOOK)) {
-            Files.write(text, lines.limit(BOOK_LINES).toList());
+            Files.write(text, lines.limit(lineCount).toList());
         }
         return text.toString();
     }
@@ -248,6 +251,6 @@ final class WordCountTest {
     }
 
     private static void assertGone(ProcessHandle process) {
-        assertThat(process.onExit()).succeedsWithin(30, TimeUnit.SECONDS);
+        assertThat(process.onExit()).succeedsWithin(PATIENCE_SECONDS, TimeUnit.SECONDS);
     }
 }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.testsupport.Jvm;
+import io.leasehold.testsupport.Tier;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -31,9 +32,9 @@ final class HashTableTest {
 
     @Test
     void contentsAreWhatTheyMustBe() throws Exception {
-        Process run = start("--processes", "3", "--threads", "4", "--operations", "1000", "--keys", "100");
-        assertThat(output(run)).contains("12,000 operations of 3 processes with 4 threads each", "entries is what it must be")
-                .containsPattern(": [0-9,]+ a second").doesNotContain("WARNING", "Exception");
+        Process run = start("--processes", "3", "--threads", "4", "--operations", Tier.of("100", "1000"), "--keys", "100");
+        assertThat(output(run)).contains(Tier.of("1,200", "12,000") + " operations of 3 processes with 4 threads each")
+                .contains("entries is what it must be").containsPattern(": [0-9,]+ a second").doesNotContain("WARNING", "Exception");
         assertThat(exitCode(run)).isZero();
     }
 
@@ -46,10 +47,10 @@ final class HashTableTest {
                 List<Process> hosts = new ArrayList<>();
                 for (String host : List.of("1", "2")) {
                     hosts.add(start("--node", node.address().toString(), "--hosts", "2", "--host", host, "--run", name, "--processes", "1",
-                            "--threads", "4", "--operations", "500", "--keys", "50"));
+                            "--threads", "4", "--operations", Tier.of("50", "500"), "--keys", "50"));
                 }
                 for (Process host : hosts) {
-                    assertThat(output(host)).contains("4,000 operations of 2 processes", "entries is what it must be")
+                    assertThat(output(host)).contains(Tier.of("400", "4,000") + " operations of 2 processes", "entries is what it must be")
                             .doesNotContain("WARNING", "Exception");
                     assertThat(exitCode(host)).isZero();
                 }

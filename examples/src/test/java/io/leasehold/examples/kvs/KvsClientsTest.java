@@ -9,6 +9,7 @@ import io.leasehold.lease.SessionOptions;
 import io.leasehold.rdma.MemcachedConf;
 import io.leasehold.testsupport.Jvm;
 import io.leasehold.testsupport.Memcached;
+import io.leasehold.testsupport.Tier;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -27,6 +28,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import net.spy.memcached.CASResponse;
 import net.spy.memcached.CASValue;
+import net.spy.memcached.ConnectionFactoryBuilder;
 import net.spy.memcached.MemcachedClient;
 import net.spy.memcached.transcoders.SerializingTranscoder;
 import org.junit.jupiter.api.AfterEach;
@@ -84,7 +86,8 @@ final class KvsClientsTest {
     }
 
     private static MemcachedClient spy(int port) throws IOException {
-        return new MemcachedClient(new InetSocketAddress("127.0.0.1", port));
+        return new MemcachedClient(new ConnectionFactoryBuilder().setOpTimeout(PATIENCE.toMillis()).build(),
+                List.of(new InetSocketAddress("127.0.0.1", port)));
     }
 
     @Test
@@ -180,9 +183,10 @@ final class KvsClientsTest {
     /// libmemcached's load generator, which checks each value that it reads.
     @Test
     void memaslap() throws Exception {
+        int sets = Tier.of(200, 2_000);
         String output = output(program("memcaslap", "memaslap"), "-s", "127.0.0.1:" + port, "-T", "1", "-c", "8",
-                "-x", "20000", "-v", "1.0", "-d", "4");
-        assertThat(output).contains("cmd_get: 18000", "cmd_set: 2000", "get_misses: 0", "verify_misses: 0", "verify_failed: 0");
+                "-x", String.valueOf(10 * sets), "-v", "1.0", "-d", "4");
+        assertThat(output).contains("cmd_get: " + 9 * sets, "cmd_set: " + sets, "get_misses: 0", "verify_misses: 0", "verify_failed: 0");
     }
 
     /// libmemcached's commands for a shell.

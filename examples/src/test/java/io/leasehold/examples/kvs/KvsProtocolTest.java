@@ -23,16 +23,16 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /// What the server says, byte by byte, and what clients may use of it.
-@Timeout(value = 60, unit = TimeUnit.SECONDS)
+@Timeout(value = 120, unit = TimeUnit.SECONDS)
 final class KvsProtocolTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(20);
-    private static final Limits LIMITS = new Limits(8, Duration.ofMinutes(10), Duration.ofSeconds(30), 16 << 20);
+    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    /// Only the time that a test adds to the server's clock reaches these timeouts.
+    private static final Limits LIMITS = new Limits(8, Duration.ofHours(10), Duration.ofMinutes(30), 16 << 20);
     private static KvsWorld world;
 
     private KvsServer server;
     private TextClient client;
 
-    /// Not when the class is initialized: who tries a failed test once more needs another one.
     @BeforeAll
     static void begin() {
         world = new KvsWorld(128);
@@ -140,20 +140,20 @@ final class KvsProtocolTest {
 
     @Test
     void itemsExpire_asTheirCommandsSay() {
-        long now = System.currentTimeMillis() / 1_000;
-        client.ask("set in10s 0 10 1\nx\nset never 0 0 1\nx\nset past 0 -1 1\nx\nset then 0 " + (now + 5_000) + " 1\nx\n"
+        long now = Long.parseLong(server.values().get("time"));
+        client.ask("set brief 0 200 1\nx\nset never 0 0 1\nx\nset past 0 -1 1\nx\nset then 0 " + (now + 5_000) + " 1\nx\n"
                 + "set long 0 2592000 1\nx\nset gone 0 2592001 1\nx\n");
-        assertThat(client.ask("get in10s never past then long gone\n")).doesNotContain("past", "gone")
-                .contains("in10s", "never", "then", "long");
-        client.ask("append in10s 0 0 1\ny\nset touched 0 10 1\nx\ntouch touched 100\nset gat 0 10 1\nx\ngat 100 gat\n");
-        world.pass(Duration.ofSeconds(11));
-        assertThat(client.ask("get in10s never then touched gat\n")).doesNotContain("in10s").contains("never", "then", "touched", "gat");
-        assertThat(client.ask("append in10s 0 0 1\nx\nreplace in10s 0 0 1\nx\nincr in10s 1\ntouch in10s 1\ndelete in10s\n"
-                + "cas in10s 0 0 1 1\nx\n"))
+        assertThat(client.ask("get brief never past then long gone\n")).doesNotContain("past", "gone")
+                .contains("brief", "never", "then", "long");
+        client.ask("append brief 0 0 1\ny\nset touched 0 200 1\nx\ntouch touched 2000\nset gat 0 200 1\nx\ngat 2000 gat\n");
+        world.pass(Duration.ofSeconds(201));
+        assertThat(client.ask("get brief never then touched gat\n")).doesNotContain("brief").contains("never", "then", "touched", "gat");
+        assertThat(client.ask("append brief 0 0 1\nx\nreplace brief 0 0 1\nx\nincr brief 1\ntouch brief 1\ndelete brief\n"
+                + "cas brief 0 0 1 1\nx\n"))
                 .as("as if it were not there").isEqualTo("NOT_STORED\nNOT_STORED\nNOT_FOUND\nNOT_FOUND\nNOT_FOUND\nNOT_FOUND\n");
-        assertThat(client.ask("set in10s 0 10 1\nx\n")).isEqualTo("STORED\n");
-        world.pass(Duration.ofSeconds(11));
-        assertThat(client.ask("add in10s 0 0 1\nz\nget in10s\n")).isEqualTo("STORED\nVALUE in10s 0 1\nz\nEND\n");
+        assertThat(client.ask("set brief 0 200 1\nx\n")).isEqualTo("STORED\n");
+        world.pass(Duration.ofSeconds(201));
+        assertThat(client.ask("add brief 0 0 1\nz\nget brief\n")).isEqualTo("STORED\nVALUE brief 0 1\nz\nEND\n");
         world.pass(Duration.ofSeconds(6_000));
         assertThat(client.ask("get then long touched\n")).doesNotContain("then", "touched").contains("long");
     }
@@ -234,8 +234,8 @@ final class KvsProtocolTest {
 
     @Test
     void flushAllMayBeLate() {
-        client.ask("set a 0 0 1\nx\nflush_all 1\n");
-        assertThat(client.ask("get a\n")).contains("VALUE");
+        assertThat(client.ask("set a 0 0 1\nx\nflush_all 3600\nget a\n")).contains("VALUE");
+        client.ask("flush_all 1\n");
         Await.until(PATIENCE, "the item is gone", () -> client.ask("get a\n").equals("END\n"));
     }
 
@@ -268,7 +268,7 @@ final class KvsProtocolTest {
     void aRequestThatDoesNotGetToItsEndIsCutOff() {
         client.send("set a 0 0 1000000\n");
         Await.until(PATIENCE, "it is cut off", () -> {
-            world.pass(Duration.ofSeconds(1));
+            world.pass(Duration.ofMinutes(1));
             return !sendsOneMore() || server.values().get("curr_connections").equals("0");
         });
         assertThat(client.line()).isEqualTo("<closed>");
@@ -287,7 +287,7 @@ final class KvsProtocolTest {
     @Test
     void aRequestMayTakeItsTime() {
         client.send("set a 0 0 2\nx");
-        world.pass(Duration.ofSeconds(25));
+        world.pass(Duration.ofMinutes(25));
         assertThat(client.ask("y\n")).isEqualTo("STORED\n");
     }
 
@@ -295,18 +295,22 @@ final class KvsProtocolTest {
     void whoDoesNotTakeHisAnswersIsCutOff() {
         client.sendRaw("set a 0 0 1000000\r\n" + "x".repeat(1_000_000) + "\r\n" + "get a\r\n".repeat(100));
         Await.until(PATIENCE, "the server waits for the client", () -> server.statistics().of(Counter.CMD_GET) > 0);
-        world.pass(Duration.ofSeconds(31));
-        Await.until(PATIENCE, "nothing is left of it", () -> server.values().get("curr_connections").equals("0"));
+        Await.until(PATIENCE, "nothing is left of it", () -> {
+            // The server may renew its deadline until the socket's buffers are full.
+            world.pass(Duration.ofMinutes(31));
+            return server.values().get("curr_connections").equals("0");
+        });
+        assertThat(server.values()).containsEntry("idle_kicks", "0");
     }
 
     @Test
     void idleConnectionsAreClosedInTime() {
         assertThat(client.ask("get a\n")).isEqualTo("END\n");
-        world.pass(Duration.ofMinutes(9));
+        world.pass(Duration.ofHours(9));
         assertThat(client.ask("get a\n")).isEqualTo("END\n");
         Await.until(PATIENCE, "the connection is closed", () -> {
             // Its time begins when the server has turned to it after the answer, which may be now.
-            world.pass(Duration.ofMinutes(11));
+            world.pass(Duration.ofHours(11));
             return server.values().get("idle_kicks").equals("1");
         });
         assertThat(client.line()).isEqualTo("<closed>");

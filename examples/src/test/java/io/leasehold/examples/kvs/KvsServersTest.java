@@ -9,6 +9,7 @@ import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.testkit.Await;
+import io.leasehold.testsupport.Tier;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -120,11 +121,12 @@ final class KvsServersTest {
                         Limits.defaults(), InstantSource.system(), System::nanoTime);
                 TextClient client = new TextClient(server.address())) {
             String value = "x".repeat(10_000);
-            for (int i = 0; i < 400; i++) {
+            int items = Tier.of(40, 400);
+            for (int i = 0; i < items; i++) {
                 assertThat(client.ask("set key" + i + " 0 100 10000\n" + value + "\n")).isEqualTo("STORED\n");
             }
             assertThat(client.ask("append key7 0 0 1\ny\nincr key8 1\n")).startsWith("STORED\nCLIENT_ERROR");
-            for (int i = 0; i < 400; i++) {
+            for (int i = 0; i < items; i++) {
                 assertThat(client.ask("get key" + i + "\n")).contains(value);
             }
             assertThat(session.usage()).hasSize(2).allSatisfy(usage -> assertThat(usage.heapBytes()).isPositive());
@@ -159,7 +161,7 @@ final class KvsServersTest {
                 }
                 assertThat(client.ask("get a b\nget c\n")).as("one line for each retrieval").hasLineCount(2);
             }
-            Await.until(Duration.ofSeconds(20), "no client is left", () -> server.connections() == 0);
+            Await.until(Duration.ofSeconds(60), "no client is left", () -> server.connections() == 0);
         }
     }
 

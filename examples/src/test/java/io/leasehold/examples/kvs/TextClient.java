@@ -10,7 +10,7 @@ import java.nio.charset.StandardCharsets;
 
 /// A client of a test that says whatever it is told to, byte by byte.
 final class TextClient implements AutoCloseable {
-    private static final int ANSWER_MILLIS_MAX = 20_000;
+    private static final int ANSWER_MILLIS_MAX = 60_000;
 
     private final Socket socket = new Socket();
     private final InputStream input;

@@ -49,7 +49,7 @@ final class MemTestTest {
             assertThat(nodes).allSatisfy(node -> assertThat(node.counts().sessionBytes()).isZero());
             Block block = new Block("", session.allocate(256), 256, 0).fill(session, 11);
             block.check(session);
-            try (Lease lease = session.acquireWrite(block.address(), 256, Duration.ofSeconds(5))) {
+            try (Lease lease = session.acquireWrite(block.address(), 256, Duration.ofSeconds(60))) {
                 lease.fetchAndAdd(64, 1L << 40);
             }
             assertThatThrownBy(() -> block.check(session)).isInstanceOf(IllegalStateException.class).hasMessageContaining("byte 69 of");
