@@ -11,10 +11,14 @@ import io.leasehold.lease.SessionOptions;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -24,8 +28,16 @@ import picocli.CommandLine;
 @Timeout(60)
 final class WatchMainTest {
     private static final Duration TERM = Duration.ofSeconds(60);
-    /// Nobody listens there.
-    private static final String NOBODY = "soft:127.0.0.1:1";
+
+    /// Holds a port without listening, so that a connection to it is refused at once.
+    @AutoClose
+    private final Socket reserved = new Socket();
+    private final String nobody;
+
+    WatchMainTest() throws IOException {
+        reserved.bind(new InetSocketAddress("127.0.0.1", 0));
+        nobody = "soft:127.0.0.1:" + reserved.getLocalPort();
+    }
 
     /// What a command has printed, and how it ended.
     private record Printed(int code, String out, String err) {
@@ -38,7 +50,9 @@ final class WatchMainTest {
         StringWriter out = new StringWriter();
         StringWriter err = new StringWriter();
         CommandLine line = WatchMain.commandLine().setOut(new PrintWriter(out)).setErr(new PrintWriter(err));
-        return new Printed(line.execute(arguments), out.toString(), err.toString());
+        // On a busy machine a healthy node can miss the default timeout.
+        String[] all = Stream.concat(Stream.of(arguments), Stream.of("--timeout", "30")).toArray(String[]::new);
+        return new Printed(line.execute(all), out.toString(), err.toString());
     }
 
     private static MemoryNode node(int number) {
@@ -61,9 +75,9 @@ final class WatchMainTest {
     @Test
     void aNodeThatDoesNotAnswerIsShownAndCounts() {
         try (MemoryNode node = node(0)) {
-            Printed printed = run("status", "--timeout", "1", "--node", NOBODY, "--node", node.address().toString());
+            Printed printed = run("status", "--node", nobody, "--node", node.address().toString());
             assertThat(printed.code()).isEqualTo(1);
-            assertThat(printed.lines().get(1)).startsWith(NOBODY).contains("does not answer: NodeUnavailableException");
+            assertThat(printed.lines().get(1)).startsWith(nobody).contains("does not answer: NodeUnavailableException");
             assertThat(printed.lines().get(2)).startsWith(node.address().toString()).contains("16 MiB");
         }
     }
@@ -72,7 +86,7 @@ final class WatchMainTest {
     void jsonHasAllNumbers() {
         try (MemoryNode node = node(3); Session session = Session.connect(node.address(), SessionOptions.defaults())) {
             session.allocate(4096);
-            Printed printed = run("status", "--json", "--timeout", "1", "--node", node.address().toString(), "--node", NOBODY);
+            Printed printed = run("status", "--json", "--node", node.address().toString(), "--node", nobody);
             assertThat(printed.lines()).hasSize(1);
             var nodes = JsonParser.parseString(printed.out()).getAsJsonObject().getAsJsonArray("nodes");
             JsonObject first = nodes.get(0).getAsJsonObject();
@@ -131,7 +145,7 @@ final class WatchMainTest {
             assertThat(printed.err()).contains("--conf FILE").contains("--node ADDRESS").doesNotContain("Exception");
         });
         assertThat(run("status", "--node", "nonsense").err()).contains("expected provider:host:port");
-        assertThat(run("top", "--interval", "0", "--node", NOBODY).code()).isEqualTo(2);
+        assertThat(run("top", "--interval", "0", "--node", nobody).code()).isEqualTo(2);
         assertThat(run("nonsense").code()).isEqualTo(2);
     }
 
