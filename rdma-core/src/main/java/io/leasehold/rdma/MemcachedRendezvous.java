@@ -1,5 +1,6 @@
 package io.leasehold.rdma;
 
+import io.leasehold.rdma.internal.BarrierRecord;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

@@ -1,9 +1,14 @@
 package io.leasehold.examples.kvs;
 
-import io.leasehold.examples.kvs.Request.Get;
-import io.leasehold.examples.kvs.Request.Mode;
-import io.leasehold.examples.kvs.Request.Store;
 import io.leasehold.examples.kvs.Statistics.Counter;
+import io.leasehold.examples.kvs.protocol.Answers;
+import io.leasehold.examples.kvs.protocol.Item;
+import io.leasehold.examples.kvs.protocol.Request;
+import io.leasehold.examples.kvs.protocol.Request.Get;
+import io.leasehold.examples.kvs.protocol.Request.Mode;
+import io.leasehold.examples.kvs.protocol.Request.Store;
+import io.leasehold.examples.kvs.protocol.RequestReader;
+import io.leasehold.examples.kvs.protocol.Room;
 import io.leasehold.lease.LeaseException;
 import java.io.BufferedOutputStream;
 import java.io.IOException;

@@ -1,9 +1,12 @@
 package io.leasehold.examples.kvs;
 
-import io.leasehold.examples.kvs.Request.Count;
-import io.leasehold.examples.kvs.Request.Mode;
-import io.leasehold.examples.kvs.Request.Store;
 import io.leasehold.examples.kvs.Statistics.Counter;
+import io.leasehold.examples.kvs.protocol.Answers;
+import io.leasehold.examples.kvs.protocol.CommandLine;
+import io.leasehold.examples.kvs.protocol.Item;
+import io.leasehold.examples.kvs.protocol.Request.Count;
+import io.leasehold.examples.kvs.protocol.Request.Mode;
+import io.leasehold.examples.kvs.protocol.Request.Store;
 import io.leasehold.lease.Session;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.MapOptions;

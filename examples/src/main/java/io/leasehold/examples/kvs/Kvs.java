@@ -2,6 +2,7 @@ package io.leasehold.examples.kvs;
 
 import io.leasehold.examples.MemoryLink;
 import io.leasehold.examples.kvs.KvsServer.Limits;
+import io.leasehold.examples.kvs.protocol.RequestReader;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NodeOptions;

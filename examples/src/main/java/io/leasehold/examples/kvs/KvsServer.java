@@ -1,6 +1,10 @@
 package io.leasehold.examples.kvs;
 
 import io.leasehold.examples.kvs.Statistics.Counter;
+import io.leasehold.examples.kvs.protocol.Answers;
+import io.leasehold.examples.kvs.protocol.CommandLine;
+import io.leasehold.examples.kvs.protocol.Item;
+import io.leasehold.examples.kvs.protocol.Room;
 import io.leasehold.lease.Session;
 import java.io.IOException;
 import java.io.UncheckedIOException;

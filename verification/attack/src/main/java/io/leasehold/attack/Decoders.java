@@ -1,10 +1,6 @@
 package io.leasehold.attack;
 
-import io.leasehold.examples.kvs.KvsDecoders;
 import io.leasehold.lease.LeaseDecoders;
-import io.leasehold.rdma.RendezvousDecoders;
-import io.leasehold.rdma.internal.soft.FabricDecoders;
-import io.leasehold.rdma.internal.verbs.ExchangeDecoders;
 import io.leasehold.structures.StructureDecoders;
 import java.util.Arrays;
 import java.util.List;

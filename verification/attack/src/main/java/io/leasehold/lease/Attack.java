@@ -1,5 +1,7 @@
 package io.leasehold.lease;
 
+import io.leasehold.attack.hostile.RawPeer;
+import io.leasehold.attack.hostile.RawPeer.Verb;
 import io.leasehold.lease.ControlMessage.Acquire;
 import io.leasehold.lease.ControlMessage.Activate;
 import io.leasehold.lease.ControlMessage.Allocate;
@@ -17,8 +19,6 @@ import io.leasehold.lease.ControlMessage.Request;
 import io.leasehold.lease.ControlMessage.Retire;
 import io.leasehold.lease.ControlMessage.Unprotect;
 import io.leasehold.rdma.RemoteKey;
-import io.leasehold.rdma.internal.soft.RawPeer;
-import io.leasehold.rdma.internal.soft.RawPeer.Verb;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;

@@ -1,5 +1,6 @@
 package io.leasehold.lease;
 
+import io.leasehold.attack.hostile.RawPeer;
 import io.leasehold.lease.ConnectionHello.Role;
 import io.leasehold.lease.ControlCodec.Frame;
 import io.leasehold.lease.ControlMessage.Acquire;
@@ -18,7 +19,6 @@ import io.leasehold.rdma.PostStatus;
 import io.leasehold.rdma.RdmaDevice;
 import io.leasehold.rdma.WorkCompletion;
 import io.leasehold.rdma.WorkCompletionOpcode;
-import io.leasehold.rdma.internal.soft.RawPeer;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;

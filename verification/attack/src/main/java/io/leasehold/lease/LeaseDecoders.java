@@ -3,8 +3,8 @@ package io.leasehold.lease;
 import static io.leasehold.attack.Decoder.promise;
 
 import io.leasehold.attack.Decoder;
+import io.leasehold.attack.RendezvousDecoders;
 import io.leasehold.rdma.EndpointAddress;
-import io.leasehold.rdma.RendezvousDecoders;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.Arrays;

@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 /// @param device the accepting device
 /// @param number its queue pair
 /// @param data private data, or a reason in UTF-8, or the name of a file
-record Answer(int verdict, int link, long device, int number, byte[] data) {
+public record Answer(int verdict, int link, long device, int number, byte[] data) {
     /// Bytes before the data.
     static final int FIXED_BYTES = 32;
     /// There is a connection.
@@ -43,28 +43,28 @@ record Answer(int verdict, int link, long device, int number, byte[] data) {
     static final int PROOF_BYTES = 2 * Long.BYTES;
 
     /// Accepts.
-    static Answer accepting(long device, int number, int link, byte[] privateData) {
+    public static Answer accepting(long device, int number, int link, byte[] privateData) {
         return new Answer(ACCEPTED, link, device, number, privateData);
     }
 
     /// Offers a file of rings.
-    static Answer offering(String fileName) {
+    public static Answer offering(String fileName) {
         return new Answer(OFFERED, 0, 0, 0, fileName.getBytes(StandardCharsets.UTF_8));
     }
 
     /// Refuses; a long reason is cut.
-    static Answer refusing(RdmaError why, String reason) {
+    public static Answer refusing(RdmaError why, String reason) {
         byte[] bytes = reason.getBytes(StandardCharsets.UTF_8);
         return new Answer(why.ordinal() + 1, 0, 0, 0, bytes.length > SoftDevice.MAX_PRIVATE_DATA_BYTES
                 ? java.util.Arrays.copyOf(bytes, SoftDevice.MAX_PRIVATE_DATA_BYTES) : bytes);
     }
 
-    boolean isOffer() {
+    public boolean isOffer() {
         return verdict == OFFERED;
     }
 
     /// Why there is no connection, or `null` if there may be one.
-    @Nullable RdmaError refusal() {
+    public @Nullable RdmaError refusal() {
         return verdict == ACCEPTED || verdict == OFFERED ? null : RdmaError.values()[verdict - 1];
     }
 
@@ -74,7 +74,7 @@ record Answer(int verdict, int link, long device, int number, byte[] data) {
     }
 
     /// The bytes on the wire.
-    byte[] encode() {
+    public byte[] encode() {
         return ByteBuffer.allocate(FIXED_BYTES + data.length).order(ByteOrder.LITTLE_ENDIAN).putLong(Hello.MAGIC)
                 .putShort((short) Frame.VERSION).put((byte) verdict).put((byte) link).putInt(number).putLong(device)
                 .putShort((short) data.length).putShort((short) 0).putInt(0).put(data).array();
@@ -83,7 +83,7 @@ record Answer(int verdict, int link, long device, int number, byte[] data) {
     /// Reads an answer from a blocking connection.
     ///
     /// @throws ProtocolViolation if it is none
-    static Answer read(SocketChannel channel, long deadlineNanos) throws IOException {
+    public static Answer read(SocketChannel channel, long deadlineNanos) throws IOException {
         ByteBuffer fixed = Hello.readFully(channel, FIXED_BYTES, deadlineNanos);
         Hello.checkMagic(fixed);
         int verdict = fixed.get(10);

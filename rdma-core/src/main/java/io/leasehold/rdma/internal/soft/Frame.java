@@ -43,36 +43,36 @@ import java.nio.ByteBuffer;
 /// | NOT_READY | answer | there is no receive for this message: it and what follows was thrown away |
 /// | READY | answer | now there is one: begin again with this number |
 /// | PING, PONG | both | are you there |
-final class Frame {
+public final class Frame {
     /// The version of this protocol.
     static final int VERSION = 3;
     /// Bytes of a header.
-    static final int HEADER_BYTES = 40;
+    public static final int HEADER_BYTES = 40;
     /// The longest payload.
-    static final int SEGMENT_BYTES = 1 << 16;
+    public static final int SEGMENT_BYTES = 1 << 16;
 
-    static final int GATHER = 10;
+    public static final int GATHER = 10;
 
-    static final int ACKNOWLEDGE = 16;
-    static final int DATA = 17;
-    static final int PREVIOUS = 18;
-    static final int REFUSE = 19;
-    static final int NOT_READY = 20;
+    public static final int ACKNOWLEDGE = 16;
+    public static final int DATA = 17;
+    public static final int PREVIOUS = 18;
+    public static final int REFUSE = 19;
+    public static final int NOT_READY = 20;
     static final int READY = 21;
-    static final int GATHERED = 22;
-    static final int PING = 24;
-    static final int PONG = 25;
+    public static final int GATHERED = 22;
+    public static final int PING = 24;
+    public static final int PONG = 25;
 
     static final int TYPE_AT = 0;
     static final int PAYLOAD_AT = 4;
     static final int SEQUENCE_AT = 8;
-    static final int KEY_AT = 12;
-    static final int ADDRESS_AT = 16;
+    public static final int KEY_AT = 12;
+    public static final int ADDRESS_AT = 16;
     static final int FIRST_AT = 24;
     static final int SECOND_AT = 32;
 
     /// What a READ takes in a GATHER.
-    static final int GATHER_BYTES = 16;
+    public static final int GATHER_BYTES = 16;
     /// The most READs of one GATHER.
     static final int GATHER_MAX = 16;
 
@@ -80,7 +80,7 @@ final class Frame {
     }
 
     /// Writes a header at `at`.
-    static void put(ByteBuffer into, int at, int type, int payload, int sequence, int key, long address, long first,
+    public static void put(ByteBuffer into, int at, int type, int payload, int sequence, int key, long address, long first,
             long second) {
         // The type in the lowest byte, then three bytes of zero.
         into.putInt(at + TYPE_AT, type);
@@ -94,12 +94,12 @@ final class Frame {
 
     /// The type of the frame at `at`; any number, as it comes from the peer. A byte that has to be zero and is not makes it one
     /// that does not exist.
-    static int type(ByteBuffer from, int at) {
+    public static int type(ByteBuffer from, int at) {
         return from.getInt(at + TYPE_AT);
     }
 
     /// The length of its payload; any number.
-    static int payload(ByteBuffer from, int at) {
+    public static int payload(ByteBuffer from, int at) {
         return from.getInt(at + PAYLOAD_AT);
     }
 
@@ -107,11 +107,11 @@ final class Frame {
         return from.getInt(at + SEQUENCE_AT);
     }
 
-    static int key(ByteBuffer from, int at) {
+    public static int key(ByteBuffer from, int at) {
         return from.getInt(at + KEY_AT);
     }
 
-    static long address(ByteBuffer from, int at) {
+    public static long address(ByteBuffer from, int at) {
         return from.getLong(at + ADDRESS_AT);
     }
 
@@ -124,12 +124,12 @@ final class Frame {
     }
 
     /// Whether frames of this type ask for something.
-    static boolean isRequest(int type) {
+    public static boolean isRequest(int type) {
         return type >= WorkRequests.READ && type <= WorkRequests.SEND_WITH_INVALIDATE || type == GATHER;
     }
 
     /// Whether frames of this type may have a payload.
-    static boolean mayCarry(int type) {
+    public static boolean mayCarry(int type) {
         return type == WorkRequests.WRITE || type == WorkRequests.WRITE_WITH_IMMEDIATE || type == WorkRequests.SEND
                 || type == WorkRequests.SEND_WITH_INVALIDATE || type == DATA || type == GATHER || type == GATHERED;
     }

@@ -5,7 +5,7 @@ package io.leasehold.rdma.internal.soft;
 /// Nobody ever waits here. Requests are put in as far as there is room for requests, the rest stays in the send queue. Answers
 /// always find room: a requester never has more than [#readWindow] bytes and [SoftDevice#MAX_READ_ATOMIC] requests to be answered
 /// with data on the way, and acknowledgements add up to one; a peer that asks for more has violated the protocol.
-sealed interface FrameOutput permits TcpOutput, RingOutput {
+public sealed interface FrameOutput permits TcpOutput, RingOutput {
     /// The longest payload of a frame.
     int segmentBytes();
 

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Binds and invalidations are carried out when they are reached *and* everything before them is answered: so a request that is
 /// flushed has never been carried out, here as on the other links.
-final class FrameRequester {
+public final class FrameRequester {
     private static final WorkCompletionStatus[] STATUSES = WorkCompletionStatus.values();
     /// Longer READs travel alone: so much of an answer makes up for its header.
     private static final int GATHERED_BYTES = 512;
@@ -53,7 +53,7 @@ final class FrameRequester {
     // A request that cannot be transmitted fails once all before it are answered.
     private long unsendable = -1;
 
-    FrameRequester(WorkQueues own, FrameOutput output) {
+    public FrameRequester(WorkQueues own, FrameOutput output) {
         this.own = own;
         this.output = output;
         hold = new KeyHold(own.device().keys());
@@ -115,7 +115,7 @@ final class FrameRequester {
     /// Transmits what can be.
     ///
     /// @return [WorkCompletionStatus#SUCCESS], or what the request at the head has just failed with
-    WorkCompletionStatus pump(long limit) {
+    public WorkCompletionStatus pump(long limit) {
         cramped = false;
         while (queue.started() < limit && !notReady && unsendable < 0) {
             int slot = queue.slot(queue.started());
@@ -276,7 +276,7 @@ final class FrameRequester {
     /// Takes in an answer. Several in a row may be taken in before [#rest], which must follow.
     ///
     /// @return [WorkCompletionStatus#SUCCESS], or what the request at the head has failed with
-    WorkCompletionStatus answer(ByteBuffer input, int at, int type, int payload, long payloadAddress) throws ProtocolViolation {
+    public WorkCompletionStatus answer(ByteBuffer input, int at, int type, int payload, long payloadAddress) throws ProtocolViolation {
         int sequence = Frame.sequence(input, at);
         if (type == Frame.READY) {
             if (!notReady || sequence != nextSequence) {
@@ -307,7 +307,7 @@ final class FrameRequester {
     }
 
     /// Ends a pass over answers: leaves the key that [#answer] stayed inside of, so that its region can be closed.
-    void rest() {
+    public void rest() {
         hold.leave();
     }
 

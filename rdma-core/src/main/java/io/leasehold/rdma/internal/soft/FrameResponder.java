@@ -10,9 +10,9 @@ import java.nio.ByteBuffer;
 ///
 /// Nothing that a frame says is believed: the numbers must follow one another, the pieces of a message must fit together, lengths
 /// must be those of the protocol, and whatever touches memory goes through the [Responder] with all its checks.
-final class FrameResponder {
+public final class FrameResponder {
     /// Carried out, or thrown away as the protocol has it.
-    static final int SERVED = 0;
+    public static final int SERVED = 0;
     /// The queue pair is in the error state: no further request will be served.
     static final int STOPPED = 1;
 
@@ -41,13 +41,13 @@ final class FrameResponder {
         }
     }
 
-    FrameResponder(WorkQueues own, FrameOutput output) {
+    public FrameResponder(WorkQueues own, FrameOutput output) {
         this.own = own;
         this.output = output;
     }
 
     /// Serves one request; the payload lies in memory. Several in a row may be served before [#rest], which must follow.
-    int serve(ByteBuffer input, int at, int type, int payload, long payloadAddress) throws IOException {
+    public int serve(ByteBuffer input, int at, int type, int payload, long payloadAddress) throws IOException {
         int sequence = Frame.sequence(input, at);
         if (discarding && sequence != expected && sequence - expected > 0) {
             return SERVED;
@@ -99,7 +99,7 @@ final class FrameResponder {
     }
 
     /// Ends a pass over requests: leaves what [#serve] stayed inside of, so that whoever waits for that can go on.
-    void rest() {
+    public void rest() {
         if (inside) {
             inside = false;
             own.responder().rest();

@@ -38,24 +38,24 @@ import java.nio.charset.StandardCharsets;
 /// @param targetDevice the device meant, or 0 for whichever listens there
 /// @param targetNumber the queue pair meant, for ATTACH
 /// @param privateData for REQUEST, what the connection handler sees
-record Hello(int kind, int links, int patienceMillis, QueuePairAddress source, long targetDevice, int targetNumber,
+public record Hello(int kind, int links, int patienceMillis, QueuePairAddress source, long targetDevice, int targetNumber,
         byte[] privateData) {
     /// Asks the listener for a queue pair.
-    static final int REQUEST = 1;
+    public static final int REQUEST = 1;
     /// Joins a queue pair that waits for this one, the raw way.
-    static final int ATTACH = 2;
+    public static final int ATTACH = 2;
     /// The link by TCP, one bit.
-    static final int TCP = 1;
+    public static final int TCP = 1;
     /// The link by shared memory, another.
-    static final int SHARED_MEMORY = 2;
+    public static final int SHARED_MEMORY = 2;
     /// `LEASEHLD`, as bytes on the wire.
     static final long MAGIC = 0x444c_4845_5341_454cL;
     /// Bytes before host and private data.
-    static final int FIXED_BYTES = 48;
+    public static final int FIXED_BYTES = 48;
     private static final int HOST_MAX = 255;
 
     /// The bytes on the wire.
-    byte[] encode() {
+    public byte[] encode() {
         EndpointAddress endpoint = source.endpoint();
         byte[] host = endpoint.host().getBytes(StandardCharsets.UTF_8);
         return ByteBuffer.allocate(FIXED_BYTES + host.length + privateData.length).order(ByteOrder.LITTLE_ENDIAN)
@@ -68,7 +68,7 @@ record Hello(int kind, int links, int patienceMillis, QueuePairAddress source, l
     /// Reads a hello from a blocking connection.
     ///
     /// @throws ProtocolViolation if it is none
-    static Hello read(SocketChannel channel, long deadlineNanos) throws IOException {
+    public static Hello read(SocketChannel channel, long deadlineNanos) throws IOException {
         ByteBuffer fixed = readFully(channel, FIXED_BYTES, deadlineNanos);
         checkMagic(fixed);
         int kind = fixed.get(10);
@@ -107,7 +107,7 @@ record Hello(int kind, int links, int patienceMillis, QueuePairAddress source, l
     }
 
     /// Reads exactly so many bytes of a blocking connection.
-    static ByteBuffer readFully(SocketChannel channel, int length, long deadlineNanos) throws IOException {
+    public static ByteBuffer readFully(SocketChannel channel, int length, long deadlineNanos) throws IOException {
         byte[] bytes = new byte[length];
         int have = 0;
         while (have < length) {

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /// Locks: the poster holds its own send lock while it works at the peer, and there takes only leaves (the receive queue's
 /// monitor, a completion queue's lock, a window's monitor). Whatever needs the peer's send lock, as flushing it, waits until the
 /// own is released ([#settle]); so two queue pairs may post to each other, or one to itself, and never wait in a circle.
-final class LocalWire implements Wire {
+public final class LocalWire implements Wire {
     private final WorkQueues own;
     private final WorkQueues peer;
     // One for both ends: burnt through, the connection is no more.
@@ -33,7 +33,7 @@ final class LocalWire implements Wire {
     }
 
     /// The end of `one` of a new connection with `other`; the other end is its [#twin].
-    static LocalWire between(WorkQueues one, WorkQueues other) {
+    public static LocalWire between(WorkQueues one, WorkQueues other) {
         var fuse = new AtomicBoolean();
         var wire = new LocalWire(one, other, fuse);
         wire.twin = one == other ? wire : new LocalWire(other, one, fuse);

@@ -13,7 +13,7 @@ import java.lang.invoke.VarHandle;
 ///
 /// Copies move each aligned 8-byte word in one piece. Fences make a copy that was finished before a request visible to whoever
 /// sees that request's effect.
-final class NativeMemory {
+public final class NativeMemory {
     static final int CACHE_LINE_BYTES = 64;
     /// All of it. A constant, so that the compiler folds its bounds and its (everlasting) scope away.
     static final MemorySegment ALL = all();
@@ -233,12 +233,12 @@ final class NativeMemory {
     }
 
     /// Stores at an address of any alignment.
-    static void putLong(long address, long value) {
+    public static void putLong(long address, long value) {
         ALL.set(ValueLayout.JAVA_LONG_UNALIGNED, address, value);
     }
 
     /// Loads from an address of any alignment.
-    static long getLong(long address) {
+    public static long getLong(long address) {
         return ALL.get(ValueLayout.JAVA_LONG_UNALIGNED, address);
     }
 
@@ -273,7 +273,7 @@ final class NativeMemory {
     }
 
     /// Copies from a segment of any kind.
-    static void copyIn(MemorySegment source, long offset, long destination, int length) {
+    public static void copyIn(MemorySegment source, long offset, long destination, int length) {
         MemorySegment.copy(source, offset, ALL, destination, length);
     }
 }

@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
 ///
 /// A file has a name only while its connection is being agreed on, a few seconds at most; so an old one was left by a process
 /// that was killed just then.
-final class RingDirectory {
+public final class RingDirectory {
     private static final System.Logger LOG = System.getLogger(RingDirectory.class.getName());
     private static final String PREFIX = "leasehold-rings-";
     private static final Pattern NAME = Pattern.compile(PREFIX + "[0-9a-f]{32}");
@@ -33,7 +33,7 @@ final class RingDirectory {
     /// Tries that files can be made, mapped and removed here, and sweeps away what is stale.
     ///
     /// @throws IOException if this system, or this directory, does not do
-    static RingDirectory open(Path directory) throws IOException {
+    public static RingDirectory open(Path directory) throws IOException {
         if (!Futex.isAvailable()) {
             throw new IOException("it needs the futex of Linux on x86-64 or AArch64, and this is " + System.getProperty("os.name")
                     + " on " + System.getProperty("os.arch"));
@@ -71,7 +71,7 @@ final class RingDirectory {
     }
 
     /// A new file under a name that nobody can guess.
-    RingFile create() throws IOException {
+    public RingFile create() throws IOException {
         byte[] name = new byte[16];
         random.nextBytes(name);
         return RingFile.create(directory.resolve(PREFIX + HexFormat.of().formatHex(name)), random.nextLong(), random.nextLong());

@@ -42,15 +42,15 @@ import java.nio.file.Path;
 /// ```
 ///
 /// It is [SealedMemory], and its name a symbolic link to where other processes of this user find that. Nothing in it is believed.
-final class RingFile implements AutoCloseable {
+public final class RingFile implements AutoCloseable {
     /// Bytes of the ring of one direction.
-    static final int RING_BYTES = 1 << 17;
+    public static final int RING_BYTES = 1 << 17;
     /// Frames begin at multiples of this.
-    static final int FRAME_ALIGNMENT = 64;
+    public static final int FRAME_ALIGNMENT = 64;
     /// How many bytes frames take that are shown together, at this place of the word that the first begins with: a multiple of 64, whose
     /// low bits would lie where the type is.
-    static final int TOGETHER_SHIFT = 2;
-    static final long TOGETHER = 0xffff_ff00L;
+    public static final int TOGETHER_SHIFT = 2;
+    public static final long TOGETHER = 0xffff_ff00L;
     /// The type of a frame that fills up the end of the ring; see [Frame] for the others.
     static final int PADDING = 32;
     /// Which direction the acceptor sends in.
@@ -61,7 +61,7 @@ final class RingFile implements AutoCloseable {
     static final int PROOF_AT = 8;
     static final int COUNTERS_AT = 1024;
     static final int COUNTERS_STRIDE = 1024;
-    static final int HEAD_AT = 0;
+    public static final int HEAD_AT = 0;
     static final int SLEEPING_AT = 128;
     static final int RINGS_AT = 4096;
     /// Bytes of the file.
@@ -137,14 +137,14 @@ final class RingFile implements AutoCloseable {
     }
 
     /// Takes the name away; the mappings stay.
-    void unlink() throws IOException {
+    public void unlink() throws IOException {
         try (memory) {
             Files.deleteIfExists(path);
         }
     }
 
     /// Where the counters lie of what this end sends, or of what it receives.
-    long counters(boolean sent) {
+    public long counters(boolean sent) {
         return address + COUNTERS_AT + (long) direction(sent) * COUNTERS_STRIDE;
     }
 
@@ -154,7 +154,7 @@ final class RingFile implements AutoCloseable {
     }
 
     /// Where the frames lie that this end sends, or receives.
-    long ring(boolean sent) {
+    public long ring(boolean sent) {
         return address + RINGS_AT + (long) direction(sent) * RING_BYTES;
     }
 

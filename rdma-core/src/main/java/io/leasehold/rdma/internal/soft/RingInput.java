@@ -14,7 +14,7 @@ import java.util.function.BooleanSupplier;
 /// The peer may write anything anywhere in the ring at any time. So the header of a frame is copied before it is looked at, and
 /// only the copy is used; a payload is nothing but bytes that the peer may choose, wherever they go. All that it can bring about
 /// is a [ProtocolViolation].
-final class RingInput {
+public final class RingInput {
     private static final int MASK = RingFile.RING_BYTES - 1;
     /// So many bytes are given back at once.
     private static final int GIVE_BACK_BYTES = RingOutput.SEGMENT_BYTES / 4;
@@ -47,7 +47,7 @@ final class RingInput {
     @SuppressWarnings("unused")
     private long touched;
 
-    RingInput(RingFile file) {
+    public RingInput(RingFile file) {
         ring = file.ring(false);
         guardedRing = file.incoming();
         head = file.counters(false) + RingFile.HEAD_AT;
@@ -87,7 +87,7 @@ final class RingInput {
     }
 
     /// Looks what has come in: [#next] goes no further than the frames that were shown together.
-    void begin() throws ProtocolViolation {
+    public void begin() throws ProtocolViolation {
         at = taken;
         long first = NativeMemory.getLongAcquire(ring + (at & MASK));
         long length = (first & RingFile.TOGETHER) >>> RingFile.TOGETHER_SHIFT;
@@ -103,7 +103,7 @@ final class RingInput {
     /// Goes to the next frame and copies its header.
     ///
     /// @return whether there is one
-    boolean next() throws ProtocolViolation {
+    public boolean next() throws ProtocolViolation {
         while (at != limit) {
             if (at - taken >= GIVE_BACK_BYTES) {
                 giveBack();
@@ -133,17 +133,17 @@ final class RingInput {
     }
 
     /// The header of the frame, at its start.
-    ByteBuffer header() {
+    public ByteBuffer header() {
         return header;
     }
 
     /// Where its payload lies, for as long as [#next] is not called.
-    long payloadAddress() {
+    public long payloadAddress() {
         return payloadAddress;
     }
 
     /// Lets the peer have the room of the frames before the current one, or of all if [#next] found no more.
-    void giveBack() {
+    public void giveBack() {
         if (at != taken) {
             TAKEN.setRelease(this, at);
             NativeMemory.putLongRelease(head, at);

@@ -7,7 +7,7 @@ import java.lang.invoke.VarHandle;
 /// Frames are put one after the other and become visible together, by one release store of what the first of them begins with, in
 /// [#show]; behind the last is a word of zero by then. So a frame and the news of it travel in one cache line. That the answers fit
 /// is a matter of these numbers; what they leave over is for padding, headers and a few frames without payload.
-final class RingOutput implements FrameOutput {
+public final class RingOutput implements FrameOutput {
     /// The longest payload.
     static final int SEGMENT_BYTES = 1 << 14;
     /// How many bytes of READs may be on the way in one direction.
@@ -34,7 +34,7 @@ final class RingOutput implements FrameOutput {
     private long taken;
     private boolean lied;
 
-    RingOutput(RingFile file) {
+    public RingOutput(RingFile file) {
         ring = file.ring(true);
         head = file.counters(true) + RingFile.HEAD_AT;
         sleeping = file.counters(true) + RingFile.SLEEPING_AT;

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 ///            |       +-- on the way to the peer
 ///            +-- completed, place not yet given back by a poll
 /// ```
-final class SendQueue {
+public final class SendQueue {
     private static final VarHandle RECLAIMED;
 
     static {
@@ -70,7 +70,7 @@ final class SendQueue {
     }
 
     /// The first place that is free.
-    long tail() {
+    public long tail() {
         return tail;
     }
 
@@ -79,7 +79,7 @@ final class SendQueue {
     }
 
     /// Takes the requests of a batch; there is room for them.
-    void append(WorkRequests batch, int count) {
+    public void append(WorkRequests batch, int count) {
         int slot = slot(tail);
         int first = Math.min(count, mask + 1 - slot);
         requests.copyFrom(batch, 0, slot, first);

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 /// The control path of a queue pair: its states and how it is connected. The data path is in [WorkQueues].
 ///
 /// The lock `control` orders the transitions. It is never held while waiting for a peer, and is the outermost of the locks.
-final class SoftQueuePair implements QueuePair {
+public final class SoftQueuePair implements QueuePair {
     private static final System.Logger LOG = System.getLogger(SoftQueuePair.class.getName());
     /// How long somebody else may take to close it: longer than it waits for the thread of a link.
     private static final long CLOSE_NANOS = 3_000_000_000L;
@@ -43,7 +43,7 @@ final class SoftQueuePair implements QueuePair {
         return device;
     }
 
-    WorkQueues queues() {
+    public WorkQueues queues() {
         return queues;
     }
 
@@ -63,7 +63,7 @@ final class SoftQueuePair implements QueuePair {
     }
 
     /// The address as far as it is known, without making the device listen.
-    QueuePairAddress identity() {
+    public QueuePairAddress identity() {
         return new QueuePairAddress(device.identity(), number());
     }
 

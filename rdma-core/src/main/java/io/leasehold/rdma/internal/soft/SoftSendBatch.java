@@ -9,7 +9,7 @@ import java.lang.foreign.MemorySegment;
 /// Builds requests in a table of the send queue's own layout, so that the doorbell copies them in one piece.
 ///
 /// What can be told wrong when a request is added is remembered and answered by [#post].
-final class SoftSendBatch implements SendBatch {
+public final class SoftSendBatch implements SendBatch {
     private static final int INITIAL_CAPACITY = 16;
 
     private final WorkQueues queues;
@@ -22,7 +22,7 @@ final class SoftSendBatch implements SendBatch {
         requests = new WorkRequests(INITIAL_CAPACITY, queues.maxInlineBytes());
     }
 
-    WorkRequests requests() {
+    public WorkRequests requests() {
         return requests;
     }
 

@@ -8,7 +8,7 @@ import java.nio.ByteOrder;
 import java.nio.channels.SocketChannel;
 
 /// What waits to be written to one TCP connection. Guarded by the send lock of its queue pair.
-final class TcpOutput implements FrameOutput {
+public final class TcpOutput implements FrameOutput {
     /// How many bytes of READs may be on the way in one direction.
     static final int READ_WINDOW = 4 * Frame.SEGMENT_BYTES;
     /// How far requests may fill the buffer: two whole segments.
@@ -24,7 +24,7 @@ final class TcpOutput implements FrameOutput {
     private int end;
     private long flushedNanos = NicClock.nanos();
 
-    static ByteBuffer allocate(int capacity) {
+    public static ByteBuffer allocate(int capacity) {
         return ByteBuffer.allocateDirect(capacity).order(ByteOrder.LITTLE_ENDIAN);
     }
 

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// The state may fall to ERR at any moment without a lock ([#markError]): that stops service at once, and whoever marked it sees
 /// to it that [#finishError] flushes the queues when it holds no lock.
-final class WorkQueues {
+public final class WorkQueues {
     /// How long closing waits for the thread of a link.
     private static final long END_NANOS = 2_000_000_000L;
 
@@ -78,7 +78,7 @@ final class WorkQueues {
         return options;
     }
 
-    SendQueue sends() {
+    public SendQueue sends() {
         return sends;
     }
 
@@ -94,7 +94,7 @@ final class WorkQueues {
         return gate;
     }
 
-    ReentrantLock sendLock() {
+    public ReentrantLock sendLock() {
         return sendLock;
     }
 
@@ -217,7 +217,7 @@ final class WorkQueues {
     }
 
     /// Posts a receive.
-    PostStatus postReceive(long id, MemoryRegion region, long offset, int lengthBytes) {
+    public PostStatus postReceive(long id, MemoryRegion region, long offset, int lengthBytes) {
         if (closed) {
             return PostStatus.CLOSED;
         }
@@ -394,7 +394,7 @@ final class WorkQueues {
     /// Begins to work over a new wire.
     ///
     /// @return `false` if the state is not `from` any more
-    boolean join(Wire newWire, QueuePairAddress peer, QueuePairState from, QueuePairState to) {
+    public boolean join(Wire newWire, QueuePairAddress peer, QueuePairState from, QueuePairState to) {
         remote = peer;
         wire = newWire;
         gate.open();

@@ -16,14 +16,14 @@ import org.jspecify.annotations.Nullable;
 /// |            |           | op:8    |  address  | key     key       | address  | length     | rights |          |
 /// +------------+---------------------+-----------+-------------------+----------+------------+--------+----------+
 /// ```
-final class WorkRequests {
-    static final int READ = 1;
-    static final int WRITE = 2;
+public final class WorkRequests {
+    public static final int READ = 1;
+    public static final int WRITE = 2;
     static final int WRITE_WITH_IMMEDIATE = 3;
-    static final int COMPARE_AND_SWAP = 4;
-    static final int FETCH_AND_ADD = 5;
-    static final int SEND = 6;
-    static final int SEND_WITH_INVALIDATE = 7;
+    public static final int COMPARE_AND_SWAP = 4;
+    public static final int FETCH_AND_ADD = 5;
+    public static final int SEND = 6;
+    public static final int SEND_WITH_INVALIDATE = 7;
     static final int BIND = 8;
     static final int INVALIDATE = 9;
 

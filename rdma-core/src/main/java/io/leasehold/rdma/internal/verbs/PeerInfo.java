@@ -20,10 +20,10 @@ import java.io.IOException;
 /// @param initiates reads and atomics that it wants on the way at once
 /// @param serves reads and atomics that it can serve at once
 /// @param patienceMicros how long its SENDs shall wait for a receive, in microseconds
-record PeerInfo(QueuePairAddress address, int psn, int lid, byte[] gid, int mtu, int initiates, int serves, int patienceMicros) {
+public record PeerInfo(QueuePairAddress address, int psn, int lid, byte[] gid, int mtu, int initiates, int serves, int patienceMicros) {
     private static final int GID_BYTES = 16;
 
-    void write(DataOutputStream out) throws IOException {
+    public void write(DataOutputStream out) throws IOException {
         out.writeLong(address.endpoint().device());
         out.writeUTF(address.endpoint().host());
         out.writeShort(address.endpoint().port());
@@ -38,7 +38,7 @@ record PeerInfo(QueuePairAddress address, int psn, int lid, byte[] gid, int mtu,
     }
 
     /// Reads and checks it: all comes from a peer that may be anybody.
-    static PeerInfo read(DataInputStream in) throws IOException {
+    public static PeerInfo read(DataInputStream in) throws IOException {
         long device = in.readLong();
         String host = in.readUTF();
         int port = in.readUnsignedShort();

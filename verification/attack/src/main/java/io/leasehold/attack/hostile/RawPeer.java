@@ -1,8 +1,13 @@
-package io.leasehold.rdma.internal.soft;
+package io.leasehold.attack.hostile;
 
 import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.QueuePairAddress;
 import io.leasehold.rdma.internal.NicClock;
+import io.leasehold.rdma.internal.soft.Answer;
+import io.leasehold.rdma.internal.soft.Frame;
+import io.leasehold.rdma.internal.soft.Hello;
+import io.leasehold.rdma.internal.soft.TcpOutput;
+import io.leasehold.rdma.internal.soft.WorkRequests;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.InetSocketAddress;

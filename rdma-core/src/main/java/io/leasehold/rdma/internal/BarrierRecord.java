@@ -1,5 +1,6 @@
-package io.leasehold.rdma;
+package io.leasehold.rdma.internal;
 
+import io.leasehold.rdma.Rendezvous;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -21,8 +22,8 @@ import java.util.List;
 ///
 /// @param waiting the parties that wait, in order of arrival
 /// @param released the parties released last, so that each can learn of it
-record BarrierRecord(List<Waiter> waiting, List<Long> released) {
-    static final BarrierRecord EMPTY = new BarrierRecord(List.of(), List.of());
+public record BarrierRecord(List<Waiter> waiting, List<Long> released) {
+    public static final BarrierRecord EMPTY = new BarrierRecord(List.of(), List.of());
 
     /// How many released parties are remembered: a party looks many times in the time that so many others take to come and go.
     private static final int RELEASED_MAX = 2 * Rendezvous.PARTIES_MAX;
@@ -35,17 +36,17 @@ record BarrierRecord(List<Waiter> waiting, List<Long> released) {
     }
 
     /// Keeps copies of the lists.
-    BarrierRecord {
+    public BarrierRecord {
         waiting = List.copyOf(waiting);
         released = List.copyOf(released);
     }
 
-    boolean hasReleased(long id) {
+    public boolean hasReleased(long id) {
         return released.contains(id);
     }
 
     /// This with `id` among those who wait.
-    BarrierRecord joinedBy(long id) {
+    public BarrierRecord joinedBy(long id) {
         if (waiting.stream().anyMatch(waiter -> waiter.id == id)) {
             return this;
         }
@@ -55,7 +56,7 @@ record BarrierRecord(List<Waiter> waiting, List<Long> released) {
     }
 
     /// This after `id` confirmed that it is there, if it is called; the last confirmation releases the called.
-    BarrierRecord confirmedBy(long id, int parties) {
+    public BarrierRecord confirmedBy(long id, int parties) {
         if (waiting.size() < parties) {
             return this;
         }
@@ -72,7 +73,7 @@ record BarrierRecord(List<Waiter> waiting, List<Long> released) {
     }
 
     /// The called that have not confirmed.
-    List<Long> silent(int parties) {
+    public List<Long> silent(int parties) {
         if (waiting.size() < parties) {
             return List.of();
         }
@@ -80,13 +81,13 @@ record BarrierRecord(List<Waiter> waiting, List<Long> released) {
     }
 
     /// This without `ids` among those who wait; takes back all confirmations if any of them was there.
-    BarrierRecord without(Collection<Long> ids) {
+    public BarrierRecord without(Collection<Long> ids) {
         List<Waiter> rest = waiting.stream().filter(waiter -> !ids.contains(waiter.id))
                 .map(waiter -> new Waiter(waiter.id, false)).toList();
         return rest.size() == waiting.size() ? this : new BarrierRecord(rest, released);
     }
 
-    byte[] encode() {
+    public byte[] encode() {
         ByteBuffer bytes = ByteBuffer
                 .allocate(HEADER_BYTES + waiting.size() * (Long.BYTES + 1) + released.size() * Long.BYTES);
         bytes.put(VERSION).putInt(waiting.size()).putInt(released.size());
@@ -98,7 +99,7 @@ record BarrierRecord(List<Waiter> waiting, List<Long> released) {
     /// Reads what [#encode()] wrote.
     ///
     /// @throws IllegalArgumentException if `encoded` is something else
-    static BarrierRecord decode(byte[] encoded) {
+    public static BarrierRecord decode(byte[] encoded) {
         ByteBuffer bytes = ByteBuffer.wrap(encoded);
         if (encoded.length < HEADER_BYTES || bytes.get() != VERSION) {
             throw new IllegalArgumentException("not a barrier of version " + VERSION);

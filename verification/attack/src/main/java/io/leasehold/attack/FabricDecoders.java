@@ -1,12 +1,13 @@
-package io.leasehold.rdma.internal.soft;
+package io.leasehold.attack;
 
 import static io.leasehold.attack.Decoder.promise;
 
-import io.leasehold.attack.Decoder;
 import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.QueuePairAddress;
 import io.leasehold.rdma.RdmaError;
 import io.leasehold.rdma.internal.NicClock;
+import io.leasehold.rdma.internal.soft.Answer;
+import io.leasehold.rdma.internal.soft.Hello;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -14,6 +15,8 @@ import java.util.List;
 
 /// What the software fabric reads of its peers: hellos, answers, and frames by TCP and by shared memory.
 public final class FabricDecoders {
+    /// What frames 3 allow.
+    private static final int MAX_PRIVATE_DATA_BYTES = 512;
     private static final Duration PATIENCE = Duration.ofSeconds(5);
     private static final QueuePairAddress PEER = new QueuePairAddress(new EndpointAddress("soft", "nowhere", 7, 99), 5);
 
@@ -38,7 +41,7 @@ public final class FabricDecoders {
         try {
             Hello hello = Hello.read(new ReplayedChannel(bytes), NicClock.deadline(PATIENCE));
             byte[] again = hello.encode();
-            promise(again.length <= Hello.FIXED_BYTES + 3 * 255 + SoftDevice.MAX_PRIVATE_DATA_BYTES, "a hello of bounded length");
+            promise(again.length <= Hello.FIXED_BYTES + 3 * 255 + MAX_PRIVATE_DATA_BYTES, "a hello of bounded length");
         } catch (IOException e) {
             // Refused.
             return;

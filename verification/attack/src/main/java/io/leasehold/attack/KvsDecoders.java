@@ -1,8 +1,11 @@
-package io.leasehold.examples.kvs;
+package io.leasehold.attack;
 
 import static io.leasehold.attack.Decoder.promise;
 
-import io.leasehold.attack.Decoder;
+import io.leasehold.examples.kvs.protocol.CommandLine;
+import io.leasehold.examples.kvs.protocol.Request;
+import io.leasehold.examples.kvs.protocol.RequestReader;
+import io.leasehold.examples.kvs.protocol.Room;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

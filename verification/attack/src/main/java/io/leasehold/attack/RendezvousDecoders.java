@@ -1,8 +1,10 @@
-package io.leasehold.rdma;
+package io.leasehold.attack;
 
 import static io.leasehold.attack.Decoder.promise;
 
-import io.leasehold.attack.Decoder;
+import io.leasehold.rdma.EndpointAddress;
+import io.leasehold.rdma.MemcachedConf;
+import io.leasehold.rdma.internal.BarrierRecord;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;

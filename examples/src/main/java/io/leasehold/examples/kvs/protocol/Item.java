@@ -1,4 +1,4 @@
-package io.leasehold.examples.kvs;
+package io.leasehold.examples.kvs.protocol;
 
 import io.leasehold.structures.Codec;
 import java.lang.foreign.MemorySegment;
@@ -15,21 +15,21 @@ import java.nio.charset.StandardCharsets;
 /// @param version the *cas unique* of the protocol
 /// @param expiresAtMillis when it expires, in milliseconds since 1970 by the clocks of the servers; 0 for never
 /// @param data the value; not copied, not to be changed
-record Item(int flags, long version, long expiresAtMillis, byte[] data) {
+public record Item(int flags, long version, long expiresAtMillis, byte[] data) {
     /// The greatest value. As in memcached, what is stored along with it counts towards the limit of 1 MiB.
-    static final int DATA_BYTES_MAX = (1 << 20) - Layout.HEADER_BYTES;
+    public static final int DATA_BYTES_MAX = (1 << 20) - Layout.HEADER_BYTES;
     /// Items as the map stores them.
-    static final Codec<Item> CODEC = new Layout();
+    public static final Codec<Item> CODEC = new Layout();
     /// Keys: strings of one byte each character, since a key of the protocol is bytes.
-    static final Codec<String> KEY_CODEC = new KeyBytes();
+    public static final Codec<String> KEY_CODEC = new KeyBytes();
 
     /// Whether it is as good as absent.
-    boolean hasExpired(long nowMillis) {
+    public boolean hasExpired(long nowMillis) {
         return expiresAtMillis != 0 && nowMillis >= expiresAtMillis;
     }
 
     /// The same content with another expiry.
-    Item expiringAt(long millis) {
+    public Item expiringAt(long millis) {
         return new Item(flags, version, millis, data);
     }
 

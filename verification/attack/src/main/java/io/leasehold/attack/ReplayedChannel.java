@@ -1,4 +1,4 @@
-package io.leasehold.rdma.internal.soft;
+package io.leasehold.attack;
 
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;

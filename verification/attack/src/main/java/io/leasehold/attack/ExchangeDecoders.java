@@ -1,8 +1,8 @@
-package io.leasehold.rdma.internal.verbs;
+package io.leasehold.attack;
 
-import io.leasehold.attack.Decoder;
 import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.QueuePairAddress;
+import io.leasehold.rdma.internal.verbs.PeerInfo;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;

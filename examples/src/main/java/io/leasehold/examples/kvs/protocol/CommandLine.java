@@ -1,19 +1,19 @@
-package io.leasehold.examples.kvs;
+package io.leasehold.examples.kvs.protocol;
 
-import io.leasehold.examples.kvs.Request.Answered;
-import io.leasehold.examples.kvs.Request.Mode;
+import io.leasehold.examples.kvs.protocol.Request.Answered;
+import io.leasehold.examples.kvs.protocol.Request.Mode;
 import java.util.Arrays;
 import java.util.List;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /// A line that begins a command, other than the retrieval of keys, in its words.
-final class CommandLine {
-    static final int KEY_BYTES_MAX = 250;
+public final class CommandLine {
+    public static final int KEY_BYTES_MAX = 250;
     private static final long UNSIGNED_INT_MAX = 0xffff_ffffL;
     private static final String NOREPLY = "noreply";
     /// As memcached's, whose dialect this is, so that clients which look at it see one that has all of the commands.
-    static final String VERSION = "1.6.0-leasehold";
+    public static final String VERSION = "1.6.0-leasehold";
 
     private final List<String> words;
 
@@ -177,7 +177,7 @@ final class CommandLine {
     }
 
     /// An unsigned decimal number of 64 bits; empty if the word is none.
-    static OptionalLong unsigned(String word) {
+    public static OptionalLong unsigned(String word) {
         if (word.isEmpty() || !Character.isDigit(word.charAt(0))) {
             return OptionalLong.empty();
         }

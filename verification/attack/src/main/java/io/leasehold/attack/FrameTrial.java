@@ -1,4 +1,4 @@
-package io.leasehold.rdma.internal.soft;
+package io.leasehold.attack;
 
 import static io.leasehold.attack.Decoder.promise;
 
@@ -12,6 +12,21 @@ import io.leasehold.rdma.QueuePairOptions;
 import io.leasehold.rdma.QueuePairState;
 import io.leasehold.rdma.RdmaDevice;
 import io.leasehold.rdma.WorkCompletion;
+import io.leasehold.rdma.internal.soft.Frame;
+import io.leasehold.rdma.internal.soft.FrameOutput;
+import io.leasehold.rdma.internal.soft.FrameRequester;
+import io.leasehold.rdma.internal.soft.FrameResponder;
+import io.leasehold.rdma.internal.soft.LocalWire;
+import io.leasehold.rdma.internal.soft.NativeMemory;
+import io.leasehold.rdma.internal.soft.RingDirectory;
+import io.leasehold.rdma.internal.soft.RingFile;
+import io.leasehold.rdma.internal.soft.RingInput;
+import io.leasehold.rdma.internal.soft.RingOutput;
+import io.leasehold.rdma.internal.soft.SoftQueuePair;
+import io.leasehold.rdma.internal.soft.SoftSendBatch;
+import io.leasehold.rdma.internal.soft.TcpOutput;
+import io.leasehold.rdma.internal.soft.WorkQueues;
+import io.leasehold.rdma.internal.soft.WorkRequests;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.foreign.Arena;

@@ -1,10 +1,10 @@
-package io.leasehold.examples.kvs;
+package io.leasehold.examples.kvs.protocol;
 
 import java.util.List;
 import java.util.OptionalLong;
 
 /// What a client asks for, one command or a part of one.
-sealed interface Request {
+public sealed interface Request {
     /// How an item is stored.
     enum Mode {
         SET, ADD, REPLACE, APPEND, PREPEND, CAS

@@ -1,4 +1,4 @@
-package io.leasehold.examples.kvs;
+package io.leasehold.examples.kvs.protocol;
 
 import java.time.Duration;
 import java.util.concurrent.Semaphore;
@@ -7,7 +7,7 @@ import java.util.concurrent.TimeUnit;
 /// The heap that all connections together may fill with values: who needs more than there is waits for it.
 ///
 /// Nobody waits while holding some, so nobody waits for ever. Thread-safe.
-final class Room {
+public final class Room {
     private static final int UNIT_BYTES = 1 << 10;
 
     private final int units;
@@ -15,7 +15,7 @@ final class Room {
     private final Semaphore free;
 
     /// Room for `bytes`, for which a connection waits for `patience` at most.
-    Room(long bytes, Duration patience) {
+    public Room(long bytes, Duration patience) {
         units = Math.toIntExact(Math.max(1, bytes / UNIT_BYTES));
         patienceNanos = patience.toNanos();
         // Fair: a large request must not be overtaken for ever.
@@ -23,23 +23,23 @@ final class Room {
     }
 
     /// How many values of `valueBytes` a connection may ask room for at once, if it would like `most`: no more than a quarter.
-    int valuesAtOnce(int valueBytes, int most) {
+    public int valuesAtOnce(int valueBytes, int most) {
         return Math.clamp((long) units * UNIT_BYTES / 4 / valueBytes, 1, most);
     }
 
     /// What one connection has of it.
-    Share share() {
+    public Share share() {
         return new Share();
     }
 
     /// The room that a connection holds. For one thread.
-    final class Share implements AutoCloseable {
+    public final class Share implements AutoCloseable {
         private int held;
 
         /// Takes room for `bytes`, on top of what is held only if there is no need to wait.
         ///
         /// @return whether there was some in time
-        boolean take(long bytes) throws InterruptedException {
+        public boolean take(long bytes) throws InterruptedException {
             int wanted = unitsOf(bytes);
             if (wanted > units || !(held > 0 ? free.tryAcquire(wanted) : free.tryAcquire(wanted, patienceNanos, TimeUnit.NANOSECONDS))) {
                 return false;
@@ -49,7 +49,7 @@ final class Room {
         }
 
         /// Gives back all but `bytes`.
-        void shrink(long bytes) {
+        public void shrink(long bytes) {
             int excess = held - unitsOf(bytes);
             if (excess > 0) {
                 held -= excess;

@@ -1,9 +1,9 @@
-package io.leasehold.examples.kvs;
+package io.leasehold.examples.kvs.protocol;
 
-import io.leasehold.examples.kvs.CommandLine.Parsed;
-import io.leasehold.examples.kvs.CommandLine.StoreHead;
-import io.leasehold.examples.kvs.Request.Answered;
-import io.leasehold.examples.kvs.Request.Get;
+import io.leasehold.examples.kvs.protocol.CommandLine.Parsed;
+import io.leasehold.examples.kvs.protocol.CommandLine.StoreHead;
+import io.leasehold.examples.kvs.protocol.Request.Answered;
+import io.leasehold.examples.kvs.protocol.Request.Get;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -17,9 +17,9 @@ import org.jspecify.annotations.Nullable;
 /// data of one item. For one thread.
 ///
 /// A retrieval may name any number of keys: it comes out in parts.
-final class RequestReader {
+public final class RequestReader {
     /// The data of items up to here are no reason to ask for room.
-    static final int SMALL_BYTES = 1 << 14;
+    public static final int SMALL_BYTES = 1 << 14;
     /// Longer than any line that is no retrieval can be.
     private static final int LINE_BYTES_MAX = 2048;
     private static final int BUFFER_BYTES = 1 << 14;
@@ -66,7 +66,7 @@ final class RequestReader {
     /// Reads from `input`, and takes from `room` what large items need.
     ///
     /// @param keysMax most keys of one [Get]
-    RequestReader(InputStream input, Room.Share room, int keysMax) {
+    public RequestReader(InputStream input, Room.Share room, int keysMax) {
         this.input = input;
         this.room = room;
         this.keysMax = keysMax;
@@ -74,7 +74,7 @@ final class RequestReader {
 
     /// The next request, or `null` if all of it has not come yet, or if it is so large that it has to be read with no other pending
     /// and `alone` is not set.
-    @Nullable Request poll(boolean alone) throws InterruptedException {
+    public @Nullable Request poll(boolean alone) throws InterruptedException {
         while (ready == null && advance(alone)) {
             // Each step comes nearer.
         }
@@ -84,14 +84,14 @@ final class RequestReader {
     }
 
     /// Whether a request has begun and not ended.
-    boolean isAmidRequest() {
+    public boolean isAmidRequest() {
         return phase != Phase.LINE || start < end;
     }
 
     /// Waits for more bytes.
     ///
     /// @return whether there are any; `false` if the client has closed the connection
-    boolean fill() throws IOException {
+    public boolean fill() throws IOException {
         if (phase == Phase.DATA && start == end && dataRead < data.length) {
             int read = input.read(data, dataRead, data.length - dataRead);
             dataRead += Math.max(read, 0);
