@@ -3,6 +3,7 @@ package io.leasehold.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.testkit.simulation.SimulationJvm;
+import io.leasehold.testsupport.Tier;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,7 +14,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Whole clusters in virtual time, by the command that people use.
 final class SimulationTest {
-    private static final int SEEDS = 2_000;
+    private static final int SEEDS = Tier.of(3 * Scenario.values().length, 2_000);
+    private static final int REPEATED_SEEDS = Tier.of(Scenario.values().length, 27);
     private static final long TIMEOUT_SECONDS = 1_200;
 
     @TempDir
@@ -33,12 +35,12 @@ final class SimulationTest {
 
     @Test
     void allScenariosPass_fromManySeeds() throws Exception {
-        assertThat(simulate(0, "--seeds", Integer.toString(SEEDS))).contains("2,000 seeds passed");
+        assertThat(simulate(0, "--seeds", Integer.toString(SEEDS))).contains("%,d seeds passed".formatted(SEEDS));
     }
 
     @Test
     void aSeedGoesTheSameWayTwice() throws Exception {
-        assertThat(simulate(0, "--twice", "--seeds", "27")).contains("27 seeds passed");
+        assertThat(simulate(0, "--twice", "--seeds", Integer.toString(REPEATED_SEEDS))).contains(REPEATED_SEEDS + " seeds passed");
     }
 
     @Test
