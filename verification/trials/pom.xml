@@ -30,6 +30,11 @@
       <groupId>io.leasehold</groupId>
       <artifactId>leasehold-testkit</artifactId>
     </dependency>
+    <!-- Starts child JVMs. -->
+    <dependency>
+      <groupId>io.leasehold</groupId>
+      <artifactId>leasehold-test-support</artifactId>
+    </dependency>
     <!-- @NullMarked and @Nullable in signatures; optional at run time. -->
     <dependency>
       <groupId>org.jspecify</groupId>

@@ -1,11 +1,11 @@
 package io.leasehold.trials;
 
+import io.leasehold.testsupport.Jvm;
 import java.io.BufferedWriter;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -13,8 +13,7 @@ import org.jspecify.annotations.Nullable;
 /// A JVM that runs a main class, and can be killed and stopped. For one thread.
 public final class Child implements AutoCloseable {
     /// To the standard error: the standard output belongs to the program.
-    private static final List<String> JVM = List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx256m", "-Xlog:disable",
-            "-Xlog:all=error:stderr", "--enable-native-access=ALL-UNNAMED");
+    private static final List<String> JVM = List.of("-Xmx256m", "-Xlog:disable", "-Xlog:all=error:stderr");
 
     private final Process process;
     private final BufferedWriter input;
@@ -26,19 +25,12 @@ public final class Child implements AutoCloseable {
     }
 
     static Child start(Class<?> main, Object... arguments) throws IOException {
-        String classPath = System.getProperty("surefire.test.class.path", System.getProperty("java.class.path"));
-        return start(classPath, main.getName(), arguments);
+        return start(Jvm.CLASS_PATH, main.getName(), arguments);
     }
 
     /// Starts the class named `main` on the given class path.
     public static Child start(String classPath, String main, Object... arguments) throws IOException {
-        List<String> command = new ArrayList<>(List.of(Path.of(System.getProperty("java.home"), "bin", "java").toString()));
-        command.addAll(JVM);
-        command.addAll(List.of("-cp", classPath, main));
-        for (Object argument : arguments) {
-            command.add(argument.toString());
-        }
-        return new Child(new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start());
+        return new Child(Jvm.of(main).shortLived().options(JVM).classPath(classPath).arguments(List.of(arguments)).start());
     }
 
     /// Writes a line to its standard input; if it has died, nobody reads it.
@@ -84,8 +76,8 @@ public final class Child implements AutoCloseable {
 
     /// Prints what its threads are doing.
     void dump() throws IOException, InterruptedException {
-        new ProcessBuilder(Path.of(System.getProperty("java.home"), "bin", "jcmd").toString(), Long.toString(process.pid()),
-                "Thread.print").redirectErrorStream(true).redirectOutput(ProcessBuilder.Redirect.to(Path.of("/dev/stderr").toFile()))
+        new ProcessBuilder(Jvm.tool("jcmd"), Long.toString(process.pid()), "Thread.print")
+                .redirectErrorStream(true).redirectOutput(ProcessBuilder.Redirect.to(Path.of("/dev/stderr").toFile()))
                 .start().waitFor(10, TimeUnit.SECONDS);
     }
 

@@ -22,7 +22,6 @@ final class Judge {
     private static final String FIFO = Long.toString(Note.FIFO);
     private static final String JOBS = Long.toString(Note.JOBS);
     private static final int KEYS_AT_ONCE = 64;
-    private static final Duration JOBS_PATIENCE = Duration.ofSeconds(20);
 
     private final List<Operation> operations;
 
@@ -32,7 +31,7 @@ final class Judge {
     }
 
     /// Reads everything that the clients have left.
-    void readRest(Tools tools) throws InterruptedException {
+    void readRest(Tools tools, Duration redeliveryTimeout) throws InterruptedException {
         History history = new History();
         History.Log log = history.log(Integer.MAX_VALUE);
         List<Long> keys = operations.stream().map(Operation::object).distinct().filter(name -> !name.equals(FIFO) && !name.equals(JOBS))
@@ -49,7 +48,7 @@ final class Judge {
             log.returned(Kind.DEQUEUE, FIFO, NONE, NONE, value == null ? NONE : value, invoked);
         }
         Set<Long> missing = missingJobs();
-        long deadline = System.nanoTime() + JOBS_PATIENCE.toNanos();
+        long deadline = System.nanoTime() + redeliveryTimeout.toNanos();
         while (!missing.isEmpty() && System.nanoTime() < deadline) {
             // What a dead client had received comes back when it has been silent for long enough.
             Delivery<Long> job = tools.jobs().receive(Duration.ofMillis(100));

@@ -26,7 +26,7 @@ final class Torture implements AutoCloseable {
     /// begun.
     static final Duration LEASE = Duration.ofSeconds(1);
     private static final Duration SESSION_TERM = Duration.ofSeconds(1);
-    private static final int ROUNDS_A_BOUT = 50;
+    static final int ROUNDS_A_BOUT = 50;
     static final int CLIENTS_MIN = 4;
     private static final int SURVIVORS_MIN = 2;
     /// So many are struck before all survivors have gone on, at most: the second may have taken over from the first.
@@ -46,18 +46,19 @@ final class Torture implements AutoCloseable {
     private final Disturbances disturbances = new Disturbances();
     private final List<Member> crew = new ArrayList<>();
     private final List<Operation> ofTheDead = new ArrayList<>();
-    private final long beginNanos = System.nanoTime();
     private @Nullable Node node;
     private int bout;
 
     /// What is to be done.
     ///
     /// @param rounds how many processes are struck
+    /// @param roundsPerBout after how many rounds the history is checked
     /// @param clients how many there are; more of them make it quicker, as far as the machine carries them
-    /// @param atMost after this time nobody is struck any more, however few the rounds were
     /// @param seed chooses who is struck, how, and when
     /// @param fault what is wrong on purpose
-    record Plan(int rounds, int clients, Duration atMost, long seed, Fault fault) {
+    /// @param stallMax how long a survivor may be blocked for each client that was killed or paused
+    /// @param redeliveryTimeout how long the judge waits for missing jobs before it counts them as lost
+    record Plan(int rounds, int roundsPerBout, int clients, long seed, Fault fault, Duration stallMax, Duration redeliveryTimeout) {
         Plan {
             if (rounds < 1) {
                 throw new IllegalArgumentException("rounds " + rounds + " is less than 1");
@@ -103,11 +104,11 @@ final class Torture implements AutoCloseable {
     }
 
     Findings run() throws IOException, InterruptedException {
-        while (findings.rounds < plan.rounds && findings.complaints().isEmpty() && hasTime()) {
+        while (findings.rounds < plan.rounds && findings.complaints().isEmpty()) {
             Node now = node == null ? Node.start() : node;
             node = now;
             bout++;
-            bout(now, Math.min(ROUNDS_A_BOUT, plan.rounds - findings.rounds));
+            bout(now, Math.min(plan.roundsPerBout, plan.rounds - findings.rounds));
             progress.accept(findings.progress(plan.rounds));
         }
         return findings;
@@ -128,7 +129,7 @@ final class Torture implements AutoCloseable {
         // Of two bouts one has its node stopped on the way, and the other has it killed in the end.
         boolean killsNode = bout % 2 == 0;
         int stopsNodeAt = killsNode ? -1 : random.nextInt(count);
-        for (int i = 0; i < count && (i == 0 || hasTime()); i++) {
+        for (int i = 0; i < count; i++) {
             pause();
             findings.rounds++;
             if (killsNode && i == count - 1) {
@@ -147,10 +148,6 @@ final class Torture implements AutoCloseable {
         rest();
         disturbances.overcome();
         judge(node);
-    }
-
-    private boolean hasTime() {
-        return System.nanoTime() - beginNanos < plan.atMost.toNanos();
     }
 
     private void pause() throws InterruptedException {
@@ -249,7 +246,7 @@ final class Torture implements AutoCloseable {
         Judge judge = new Judge(operations);
         if (left != null) {
             try (Tools tools = Tools.open(left.address, Link.TCP, bout)) {
-                judge.readRest(tools);
+                judge.readRest(tools, plan.redeliveryTimeout);
             }
             if (plan.fault != Fault.LEAK) {
                 Tools.destroy(left.address, bout);
@@ -260,7 +257,7 @@ final class Torture implements AutoCloseable {
             }
         }
         findings.lost += judge.judge(left != null, findings::complain);
-        if (findings.longestStallNanos > LEASE.toNanos()) {
+        if (findings.longestStallNanos > plan.stallMax.toNanos()) {
             findings.complain("a survivor waited for longer than a lease lasts");
         }
     }

@@ -18,6 +18,8 @@ import picocli.CommandLine.Spec;
         exitCodeList = {"0:nothing was lost, nobody waited longer than a lease lasts, and nothing leaked", "1:something was wrong",
                 "2:the command line is wrong"})
 final class TortureMain implements Callable<Integer> {
+    private static final Duration REDELIVERY_TIMEOUT = Duration.ofSeconds(20);
+
     @Option(names = "--rounds", paramLabel = "N", description = "how many processes are struck (default: ${DEFAULT-VALUE})",
             defaultValue = "200")
     private int rounds;
@@ -48,7 +50,7 @@ final class TortureMain implements Callable<Integer> {
     public Integer call() throws Exception {
         Torture.Plan plan;
         try {
-            plan = new Torture.Plan(rounds, clients, Duration.ofDays(1), seed, fault);
+            plan = new Torture.Plan(rounds, Torture.ROUNDS_A_BOUT, clients, seed, fault, Torture.LEASE, REDELIVERY_TIMEOUT);
         } catch (IllegalArgumentException e) {
             throw new CommandLine.ParameterException(spec.commandLine(), "--" + e.getMessage());
         }

@@ -2,7 +2,8 @@ package io.leasehold.trials;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.File;
+import io.leasehold.testsupport.Jvm;
+import io.leasehold.testsupport.Tier;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
@@ -16,10 +17,9 @@ final class LincheckTest {
     @Test
     void shortScenariosAreLinearizable(@TempDir Path folder) throws Exception {
         Path output = folder.resolve("output");
-        String classPath = System.getProperty("surefire.test.class.path", System.getProperty("java.class.path"));
-        Process process = new ProcessBuilder(System.getProperty("java.home") + File.separator + "bin" + File.separator + "java",
-                "-XX:+EnableDynamicAgentLoading", "--sun-misc-unsafe-memory-access=allow", "--enable-native-access=ALL-UNNAMED", "-cp",
-                classPath, LincheckRun.class.getName()).redirectErrorStream(true).redirectOutput(output.toFile()).start();
+        Jvm jvm = Jvm.of(LincheckRun.class).options("-XX:+EnableDynamicAgentLoading", "--sun-misc-unsafe-memory-access=allow");
+        Process process = (Tier.isQuick() ? jvm.shortLived() : jvm).builder()
+                .redirectErrorStream(true).redirectOutput(output.toFile()).start();
         try {
             boolean hasEnded = process.waitFor(PATIENCE_SECONDS, TimeUnit.SECONDS);
             assertThat(Files.readString(output)).as("ended: %s", hasEnded).contains("map\n", "queue\n", "fault found\n");
