@@ -21,7 +21,7 @@
   </properties>
 
   <dependencies>
-    <!-- What is attacked, down to package-private decoders: this module has no descriptor, and packages of the same names. -->
+    <!-- What is attacked, down to unexported packages: so this module has no descriptor. -->
     <dependency>
       <groupId>io.leasehold</groupId>
       <artifactId>leasehold-examples</artifactId>
@@ -43,6 +43,11 @@
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>
       <version>${picocli.version}</version>
+    </dependency>
+    <!-- Starts child JVMs. -->
+    <dependency>
+      <groupId>io.leasehold</groupId>
+      <artifactId>leasehold-test-support</artifactId>
     </dependency>
     <!-- @NullMarked and @Nullable in signatures; optional at run time. -->
     <dependency>

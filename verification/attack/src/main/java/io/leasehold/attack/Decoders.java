@@ -1,7 +1,5 @@
 package io.leasehold.attack;
 
-import io.leasehold.lease.LeaseDecoders;
-import io.leasehold.structures.StructureDecoders;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;

@@ -1,5 +1,6 @@
 package io.leasehold.attack;
 
+import io.leasehold.testsupport.Jvm;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -24,6 +25,8 @@ import picocli.CommandLine.Option;
         exitCodeListHeading = "Exit status:%n",
         exitCodeList = {"0:no decoder broke a promise", "1:one did, and the report says which", "2:the command line is wrong"})
 public final class FuzzMain implements Callable<Integer> {
+    /// As the number of inputs, lets only `--seconds` end the run.
+    static final int UNLIMITED = -1;
     /// As `#12345 NEW cov: 678 ...`.
     private static final Pattern PROGRESS = Pattern.compile("#(\\d+)\\s+\\w+\\s+cov: (\\d+).*");
     private static final String FOUND = "== Java Exception:";
@@ -41,14 +44,16 @@ public final class FuzzMain implements Callable<Integer> {
     private String input = "";
 
     private final PrintStream out;
+    private final int inputsMax;
 
-    FuzzMain(PrintStream out) {
+    FuzzMain(PrintStream out, int inputsMax) {
         this.out = out;
+        this.inputsMax = inputsMax;
     }
 
     /// Runs it.
     public static void main(String[] arguments) {
-        System.exit(new CommandLine(new FuzzMain(System.out)).execute(arguments));
+        System.exit(new CommandLine(new FuzzMain(System.out, UNLIMITED)).execute(arguments));
     }
 
     @Override
@@ -85,13 +90,12 @@ public final class FuzzMain implements Callable<Integer> {
     }
 
     private List<String> command(Path directory, Path corpus) {
+        Jvm jvm = Jvm.of("com.code_intelligence.jazzer.Jazzer").options("-Xmx1g", "--sun-misc-unsafe-memory-access=allow");
         // Its checks for injections are of no use here, and its own mutations of inputs know no binary formats.
-        return List.of(Path.of(System.getProperty("java.home"), "bin", "java").toString(), "-Xmx1g", "--enable-native-access=ALL-UNNAMED",
-                "--sun-misc-unsafe-memory-access=allow", "-cp", System.getProperty("java.class.path"),
-                "com.code_intelligence.jazzer.Jazzer", "--target_class=" + Decoders.class.getName(),
+        return jvm.arguments("--target_class=" + Decoders.class.getName(),
                 "--instrumentation_includes=io.leasehold.**", "--custom_hook_includes=io.leasehold.**", "--reproducer_path=" + directory,
                 "-artifact_prefix=" + directory + "/", "-max_total_time=" + seconds, "-timeout=" + HANG_SECONDS, "-seed=" + seed,
-                "-max_len=" + INPUT_BYTES_MAX, "-rss_limit_mb=4096", corpus.toString());
+                "-max_len=" + INPUT_BYTES_MAX, "-runs=" + inputsMax, "-rss_limit_mb=4096", corpus.toString()).command();
     }
 
     private int report(BufferedReader lines, Process fuzzer, Path directory) throws IOException, InterruptedException {

@@ -1,3 +1,3 @@
-/// Programs that attack Leasehold: hostile clients, and inputs that nobody should send. Never shipped.
+/// The fuzzer, which feeds malformed inputs to every decoder of Leasehold. Never shipped.
 @org.jspecify.annotations.NullMarked
 package io.leasehold.attack;

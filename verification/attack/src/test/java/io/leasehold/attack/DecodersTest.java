@@ -2,11 +2,11 @@ package io.leasehold.attack;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasehold.testsupport.Tier;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
-import java.util.HexFormat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -41,7 +41,9 @@ final class DecodersTest {
     @Test
     void theFuzzerFindsNothingInAShortRun() {
         var out = new ByteArrayOutputStream();
-        int status = new CommandLine(new FuzzMain(new PrintStream(out, true, StandardCharsets.UTF_8))).execute("--seconds", "8");
+        FuzzMain fuzz = new FuzzMain(new PrintStream(out, true, StandardCharsets.UTF_8), Tier.of(2_000, FuzzMain.UNLIMITED));
+        // A quick run ends after its inputs, a long one after its seconds.
+        int status = new CommandLine(fuzz).execute("--seconds=" + Tier.of(600, 8), "--seed=" + Tier.of((int) Tier.QUICK_SEED, 0));
         assertThat(out.toString(StandardCharsets.UTF_8)).endsWith(", 0 broken promises\n");
         assertThat(status).isZero();
     }

@@ -18,18 +18,17 @@ import org.jspecify.annotations.Nullable;
 
 /// A peer that speaks the fabric's protocol by itself and says what it is told to: any key, address and length, one request at a time.
 /// For one thread.
-public final class RawPeer implements AutoCloseable {
-    private static final Duration PATIENCE = Duration.ofSeconds(10);
-    private static final int PATIENCE_MILLIS = 2000;
+final class RawPeer implements AutoCloseable {
     /// Who it says it is.
     private static final QueuePairAddress NOBODY = new QueuePairAddress(new EndpointAddress("soft", "nowhere", 0, 99), 5);
 
     private final SocketChannel channel;
     private final int number;
+    private final Duration timeout;
     private int sequence;
 
     /// What can be asked.
-    public enum Verb {
+    enum Verb {
         /// RDMA READ.
         READ(WorkRequests.READ),
         /// RDMA WRITE.
@@ -46,37 +45,39 @@ public final class RawPeer implements AutoCloseable {
         }
     }
 
-    private RawPeer(SocketChannel channel, int number) {
+    private RawPeer(SocketChannel channel, int number, Duration timeout) {
         this.channel = channel;
         this.number = number;
+        this.timeout = timeout;
     }
 
     /// Opens a connection and says nothing.
-    public static SocketChannel dial(EndpointAddress node) throws IOException {
+    static SocketChannel dial(EndpointAddress node) throws IOException {
         return SocketChannel.open(new InetSocketAddress(node.host(), node.port()));
     }
 
     /// Asks the listener for a queue pair.
     ///
     /// @return `null` if it is refused
-    public static @Nullable RawPeer connect(EndpointAddress node, byte[] privateData) throws IOException {
-        return greet(node, new Hello(Hello.REQUEST, Hello.TCP, PATIENCE_MILLIS, NOBODY, 0, 0, privateData));
+    static @Nullable RawPeer connect(EndpointAddress node, byte[] privateData, Timeouts timeouts) throws IOException {
+        int acceptMillis = Math.toIntExact(timeouts.accept().toMillis());
+        return greet(node, new Hello(Hello.REQUEST, Hello.TCP, acceptMillis, NOBODY, 0, 0, privateData), timeouts.response());
     }
 
     /// Tries to become the peer of the queue pair with that number.
     ///
     /// @return `null` if it is refused
-    public static @Nullable RawPeer attach(EndpointAddress node, int number) throws IOException {
-        return greet(node, new Hello(Hello.ATTACH, Hello.TCP, 1, NOBODY, node.device(), number, new byte[0]));
+    static @Nullable RawPeer attach(EndpointAddress node, int number, Timeouts timeouts) throws IOException {
+        return greet(node, new Hello(Hello.ATTACH, Hello.TCP, 1, NOBODY, node.device(), number, new byte[0]), timeouts.response());
     }
 
-    private static @Nullable RawPeer greet(EndpointAddress node, Hello hello) throws IOException {
+    private static @Nullable RawPeer greet(EndpointAddress node, Hello hello, Duration timeout) throws IOException {
         SocketChannel channel = dial(node);
         try {
             channel.write(ByteBuffer.wrap(hello.encode()));
-            Answer answer = Answer.read(channel, NicClock.deadline(PATIENCE));
+            Answer answer = Answer.read(channel, NicClock.deadline(timeout));
             if (answer.refusal() == null) {
-                return new RawPeer(channel, answer.number());
+                return new RawPeer(channel, answer.number(), timeout);
             }
         } catch (EOFException e) {
             // Turned away without a word.
@@ -86,14 +87,14 @@ public final class RawPeer implements AutoCloseable {
     }
 
     /// The number of the queue pair at the other end.
-    public int number() {
+    int number() {
         return number;
     }
 
     /// Asks for an access of `lengthBytes`, which may be any number, and waits for what becomes of it.
     ///
     /// @return whether it was carried out; if not, the connection is of no further use
-    public boolean access(Verb verb, long address, int key, long lengthBytes) throws IOException {
+    boolean access(Verb verb, long address, int key, long lengthBytes) throws IOException {
         int payload = verb == Verb.WRITE ? Math.clamp((int) lengthBytes, 0, Frame.SEGMENT_BYTES) : 0;
         ByteBuffer frame = TcpOutput.allocate(Frame.HEADER_BYTES + payload);
         Frame.put(frame, 0, verb.type, verb == Verb.WRITE ? (int) lengthBytes : 0, sequence++, key, address,
@@ -103,8 +104,8 @@ public final class RawPeer implements AutoCloseable {
                 channel.write(frame);
             }
             while (true) {
-                ByteBuffer answer = Hello.readFully(channel, Frame.HEADER_BYTES, NicClock.deadline(PATIENCE));
-                Hello.readFully(channel, Frame.payload(answer, 0), NicClock.deadline(PATIENCE));
+                ByteBuffer answer = Hello.readFully(channel, Frame.HEADER_BYTES, NicClock.deadline(timeout));
+                Hello.readFully(channel, Frame.payload(answer, 0), NicClock.deadline(timeout));
                 int type = Frame.type(answer, 0);
                 if (type != Frame.PING && type != Frame.PONG) {
                     return type != Frame.REFUSE;
@@ -119,7 +120,7 @@ public final class RawPeer implements AutoCloseable {
     }
 
     /// Sends a thousand questions whether the other end is there, and reads no answer.
-    public void flood() throws IOException {
+    void flood() throws IOException {
         ByteBuffer pings = TcpOutput.allocate(1000 * Frame.HEADER_BYTES);
         for (int at = 0; at < pings.capacity(); at += Frame.HEADER_BYTES) {
             Frame.put(pings, at, Frame.PING, 0, 0, 0, 0, 0, 0);

@@ -1,19 +1,28 @@
-package io.leasehold.lease;
+package io.leasehold.attack.hostile;
 
-import io.leasehold.attack.hostile.RawPeer;
-import io.leasehold.lease.ConnectionHello.Role;
-import io.leasehold.lease.ControlCodec.Frame;
-import io.leasehold.lease.ControlMessage.Acquire;
-import io.leasehold.lease.ControlMessage.Activate;
-import io.leasehold.lease.ControlMessage.Allocate;
-import io.leasehold.lease.ControlMessage.Allocated;
-import io.leasehold.lease.ControlMessage.Goodbye;
-import io.leasehold.lease.ControlMessage.Granted;
-import io.leasehold.lease.ControlMessage.Hello;
-import io.leasehold.lease.ControlMessage.Keys;
-import io.leasehold.lease.ControlMessage.Reply;
-import io.leasehold.lease.ControlMessage.Request;
-import io.leasehold.lease.ControlMessage.Welcome;
+import io.leasehold.lease.AccessRight;
+import io.leasehold.lease.LeaseMode;
+import io.leasehold.lease.SessionOptions;
+import io.leasehold.lease.internal.client.control.Connector;
+import io.leasehold.lease.internal.client.control.ControlLine;
+import io.leasehold.lease.internal.client.control.ControlPlaces;
+import io.leasehold.lease.internal.protocol.AccessBits;
+import io.leasehold.lease.internal.protocol.ConnectionHello;
+import io.leasehold.lease.internal.protocol.ConnectionHello.Role;
+import io.leasehold.lease.internal.protocol.ControlCodec.Frame;
+import io.leasehold.lease.internal.protocol.ControlMessage.Acquire;
+import io.leasehold.lease.internal.protocol.ControlMessage.Activate;
+import io.leasehold.lease.internal.protocol.ControlMessage.Allocate;
+import io.leasehold.lease.internal.protocol.ControlMessage.Allocated;
+import io.leasehold.lease.internal.protocol.ControlMessage.Goodbye;
+import io.leasehold.lease.internal.protocol.ControlMessage.Granted;
+import io.leasehold.lease.internal.protocol.ControlMessage.Hello;
+import io.leasehold.lease.internal.protocol.ControlMessage.Keys;
+import io.leasehold.lease.internal.protocol.ControlMessage.Reply;
+import io.leasehold.lease.internal.protocol.ControlMessage.Request;
+import io.leasehold.lease.internal.protocol.ControlMessage.Welcome;
+import io.leasehold.lease.internal.protocol.MalformedMessageException;
+import io.leasehold.lease.internal.time.SystemClock;
 import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.PostStatus;
 import io.leasehold.rdma.RdmaDevice;
@@ -30,13 +39,13 @@ import org.jspecify.annotations.Nullable;
 /// for memory with any key. For one thread.
 final class Intruder implements AutoCloseable {
     static final int MEMORY_BYTES = 4096;
-    private static final Duration PATIENCE = Duration.ofSeconds(10);
     private static final int SCRATCH_BYTES = 1 << 16;
     private static final long UNIT_NANOS = 1_000_000;
     private static final int UNITS = 30_000;
 
     final UUID id = UUID.randomUUID();
     private final EndpointAddress node;
+    private final Timeouts timeouts;
     private final Connector connector;
     private final ControlLine line;
     private final Map<Long, Reply> replies = new HashMap<>();
@@ -50,12 +59,13 @@ final class Intruder implements AutoCloseable {
     private final Map<Long, Integer> keys = new HashMap<>();
     int wordKey;
 
-    Intruder(RdmaDevice device, EndpointAddress node) {
+    Intruder(RdmaDevice device, EndpointAddress node, Timeouts timeouts) {
         this.node = node;
+        this.timeouts = timeouts;
         SessionOptions usual = SessionOptions.defaults();
         connector = new Connector(device, false, node, id, new SessionOptions(usual.device(), "intruder", 1, 1, SCRATCH_BYTES,
-                PATIENCE, PATIENCE, usual.drift(), usual.clock()));
-        line = connector.connect(SystemClock.NANOS.getAsLong() + PATIENCE.toNanos());
+                timeouts.response(), timeouts.response(), usual.drift(), usual.clock()), SCRATCH_BYTES);
+        line = connector.connect(SystemClock.NANOS.getAsLong() + timeouts.response().toNanos());
         welcome = expect(Welcome.class, new Hello(id, "intruder", 0));
     }
 
@@ -84,7 +94,7 @@ final class Intruder implements AutoCloseable {
 
     /// Waits for the answer to a request; `null` if the node has closed the connection.
     @Nullable Reply await(long requestId) {
-        long end = System.nanoTime() + PATIENCE.toNanos();
+        long end = System.nanoTime() + timeouts.response().toNanos();
         while (!replies.containsKey(requestId)) {
             if (!take() || System.nanoTime() - end > 0) {
                 return null;
@@ -147,7 +157,7 @@ final class Intruder implements AutoCloseable {
     }
 
     static Acquire request(long offset) {
-        int all = AccessRight.mask(java.util.EnumSet.allOf(AccessRight.class));
+        int all = AccessBits.mask(java.util.EnumSet.allOf(AccessRight.class));
         return new Acquire(offset, MEMORY_BYTES, all, LeaseMode.EXCLUSIVE, UNIT_NANOS, UNITS, UNITS * UNIT_NANOS, 0, false);
     }
 
@@ -185,7 +195,7 @@ final class Intruder implements AutoCloseable {
         }
         int index = ++generation % 2;
         try {
-            now = RawPeer.connect(node, new ConnectionHello(Role.DATA, index, id).encode());
+            now = RawPeer.connect(node, new ConnectionHello(Role.DATA, index, id).encode(), timeouts);
         } catch (IOException e) {
             throw new IllegalStateException("the node does not answer", e);
         }

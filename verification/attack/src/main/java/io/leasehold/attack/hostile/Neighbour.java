@@ -1,5 +1,6 @@
-package io.leasehold.lease;
+package io.leasehold.attack.hostile;
 
+import io.leasehold.testsupport.Jvm;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -23,16 +24,14 @@ record Neighbour(Process process, BufferedReader output, Writer input) implement
     /// Starts it.
     ///
     /// @param placed whether it is to run on the first processor alone
-    static Neighbour start(Class<?> main, String argument, boolean placed) throws IOException {
+    static Neighbour start(Class<?> main, boolean placed, String... arguments) throws IOException {
         List<String> command = new ArrayList<>(placed && canPlace() ? List.of(TASKSET.toString(), "-c", "0") : List.of());
-        command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+        Jvm jvm = Jvm.of(main).options(HEAP, "-XX:+ExitOnOutOfMemoryError", "-Djava.util.logging.config.file=/dev/null");
         if (placed) {
             // The optimizing compiler would take minutes of their processor whenever something new happens.
-            command.add("-XX:TieredStopAtLevel=1");
+            jvm.options("-XX:TieredStopAtLevel=1");
         }
-        command.addAll(List.of(HEAP, "-XX:+ExitOnOutOfMemoryError",
-                "--enable-native-access=ALL-UNNAMED", "-Djava.util.logging.config.file=/dev/null", "-cp",
-                System.getProperty("java.class.path"), main.getName(), argument));
+        command.addAll(jvm.arguments(arguments).command());
         Process process = new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
         return new Neighbour(process, process.inputReader(StandardCharsets.UTF_8), process.outputWriter(StandardCharsets.UTF_8));
     }

@@ -1,4 +1,4 @@
-package io.leasehold.lease;
+package io.leasehold.attack.hostile;
 
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,5 +1,11 @@
-package io.leasehold.lease;
+package io.leasehold.attack.hostile;
 
+import io.leasehold.lease.Lease;
+import io.leasehold.lease.LeaseException;
+import io.leasehold.lease.LeaseRequest;
+import io.leasehold.lease.RemoteAddress;
+import io.leasehold.lease.Session;
+import io.leasehold.lease.SessionOptions;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.Link;
 import io.leasehold.rdma.RdmaException;

@@ -1,8 +1,18 @@
-package io.leasehold.structures;
+package io.leasehold.attack;
 
 import static io.leasehold.attack.Decoder.promise;
 
-import io.leasehold.attack.Decoder;
+import io.leasehold.structures.Codec;
+import io.leasehold.structures.QueueOptions;
+import io.leasehold.structures.internal.map.layout.BlockView;
+import io.leasehold.structures.internal.map.layout.HeaderWord;
+import io.leasehold.structures.internal.map.layout.KeyValueBlock;
+import io.leasehold.structures.internal.map.layout.SlotWord;
+import io.leasehold.structures.internal.memory.Memory;
+import io.leasehold.structures.internal.queue.layout.QueueShape;
+import io.leasehold.structures.internal.queue.layout.QueueSlot;
+import io.leasehold.structures.internal.queue.layout.RunBlocks;
+import io.leasehold.structures.internal.queue.layout.SegmentLayout;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.util.List;

@@ -1,5 +1,8 @@
-package io.leasehold.lease;
+package io.leasehold.attack.hostile;
 
+import io.leasehold.lease.MemoryNode;
+import io.leasehold.lease.NodeCounts;
+import io.leasehold.lease.NodeOptions;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.Link;
 import io.leasehold.rdma.RdmaDevice;
@@ -15,14 +18,13 @@ import java.time.Duration;
 /// standard input.
 final class VictimMain {
     private static final long MEMORY_BYTES = 64 << 20;
-    private static final Duration SESSION_TERM = Duration.ofSeconds(5);
 
     private VictimMain() {
     }
 
-    /// Its argument is how its device lies, a [Mutation].
+    /// Its arguments are how its device lies, a [Mutation], and the term of a session.
     public static void main(String[] arguments) throws IOException {
-        NodeOptions options = NodeOptions.ofMemory(MEMORY_BYTES).withTerms(Duration.ofSeconds(60), SESSION_TERM)
+        NodeOptions options = NodeOptions.ofMemory(MEMORY_BYTES).withTerms(Duration.ofSeconds(60), Duration.parse(arguments[1]))
                 .withLimits(1024, 4096, 256);
         DeviceOptions soft = options.device().withLinks(Link.TCP, Link.SHARED_MEMORY);
         try (MutantDevice device = MutantDevice.of(RdmaDevice.open(soft)); MemoryNode node = MemoryNode.start(device, options);

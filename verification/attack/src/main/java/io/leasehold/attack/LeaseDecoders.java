@@ -1,9 +1,14 @@
-package io.leasehold.lease;
+package io.leasehold.attack;
 
 import static io.leasehold.attack.Decoder.promise;
 
-import io.leasehold.attack.Decoder;
-import io.leasehold.attack.RendezvousDecoders;
+import io.leasehold.lease.ClusterConf;
+import io.leasehold.lease.LeaseMode;
+import io.leasehold.lease.internal.membership.Registration;
+import io.leasehold.lease.internal.protocol.ConnectionHello;
+import io.leasehold.lease.internal.protocol.ControlCodec;
+import io.leasehold.lease.internal.protocol.ControlMessage;
+import io.leasehold.lease.internal.protocol.MalformedMessageException;
 import io.leasehold.rdma.EndpointAddress;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;

@@ -1,23 +1,27 @@
-package io.leasehold.lease;
+package io.leasehold.attack.hostile;
 
-import io.leasehold.attack.hostile.RawPeer;
 import io.leasehold.attack.hostile.RawPeer.Verb;
-import io.leasehold.lease.ControlMessage.Acquire;
-import io.leasehold.lease.ControlMessage.Activate;
-import io.leasehold.lease.ControlMessage.Allocate;
-import io.leasehold.lease.ControlMessage.AllocateExtent;
-import io.leasehold.lease.ControlMessage.Beat;
-import io.leasehold.lease.ControlMessage.DestroyHeap;
-import io.leasehold.lease.ControlMessage.Free;
-import io.leasehold.lease.ControlMessage.Granted;
-import io.leasehold.lease.ControlMessage.MoreKeys;
-import io.leasehold.lease.ControlMessage.OpenNamed;
-import io.leasehold.lease.ControlMessage.Range;
-import io.leasehold.lease.ControlMessage.Relinquish;
-import io.leasehold.lease.ControlMessage.Reply;
-import io.leasehold.lease.ControlMessage.Request;
-import io.leasehold.lease.ControlMessage.Retire;
-import io.leasehold.lease.ControlMessage.Unprotect;
+import io.leasehold.lease.HeapKind;
+import io.leasehold.lease.LeaseMode;
+import io.leasehold.lease.internal.protocol.ConnectionHello;
+import io.leasehold.lease.internal.protocol.ControlCodec;
+import io.leasehold.lease.internal.protocol.ControlMessage;
+import io.leasehold.lease.internal.protocol.ControlMessage.Acquire;
+import io.leasehold.lease.internal.protocol.ControlMessage.Activate;
+import io.leasehold.lease.internal.protocol.ControlMessage.Allocate;
+import io.leasehold.lease.internal.protocol.ControlMessage.AllocateExtent;
+import io.leasehold.lease.internal.protocol.ControlMessage.Beat;
+import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeap;
+import io.leasehold.lease.internal.protocol.ControlMessage.Free;
+import io.leasehold.lease.internal.protocol.ControlMessage.Granted;
+import io.leasehold.lease.internal.protocol.ControlMessage.MoreKeys;
+import io.leasehold.lease.internal.protocol.ControlMessage.OpenNamed;
+import io.leasehold.lease.internal.protocol.ControlMessage.Range;
+import io.leasehold.lease.internal.protocol.ControlMessage.Relinquish;
+import io.leasehold.lease.internal.protocol.ControlMessage.Reply;
+import io.leasehold.lease.internal.protocol.ControlMessage.Request;
+import io.leasehold.lease.internal.protocol.ControlMessage.Retire;
+import io.leasehold.lease.internal.protocol.ControlMessage.Unprotect;
 import io.leasehold.rdma.RemoteKey;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -103,8 +107,8 @@ enum Attack {
                     int number = near - TRIES / 2 + i;
                     UUID session = new UUID(thief.id.getMostSignificantBits(), chance.nextLong());
                     boolean attaches = i % 2 == 0;
-                    try (RawPeer peer = attaches ? RawPeer.attach(siege.node(), number) : RawPeer.connect(siege.node(),
-                            new ConnectionHello(ConnectionHello.Role.DATA, 0, session).encode())) {
+                    try (RawPeer peer = attaches ? RawPeer.attach(siege.node(), number, siege.timeouts()) : RawPeer.connect(siege.node(),
+                            new ConnectionHello(ConnectionHello.Role.DATA, 0, session).encode(), siege.timeouts())) {
                         siege.tried(this, peer != null, () -> attaches ? "became the peer of queue pair " + number
                                 : "connected in the name of session " + session);
                     }

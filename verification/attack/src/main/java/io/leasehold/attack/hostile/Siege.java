@@ -1,11 +1,13 @@
-package io.leasehold.lease;
+package io.leasehold.attack.hostile;
 
+import io.leasehold.lease.LeaseException;
+import io.leasehold.lease.Session;
+import io.leasehold.lease.SessionOptions;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.Link;
 import io.leasehold.rdma.RdmaDevice;
 import io.leasehold.rdma.RdmaException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumMap;
@@ -16,18 +18,19 @@ import java.util.function.Supplier;
 
 /// A node under attack, and what has come of it so far. Thread-safe.
 final class Siege implements AutoCloseable {
-    private static final Duration NEWCOMERS_PATIENCE = Duration.ofSeconds(5);
     private static final int BREACHES_MAX = 20;
 
     private final EndpointAddress node;
+    private final Timeouts timeouts;
     private final RdmaDevice device = RdmaDevice.open(DeviceOptions.soft().withLinks(Link.TCP));
     private final Map<Attack, AtomicLong> tries = new EnumMap<>(Attack.class);
     private final List<String> breaches = Collections.synchronizedList(new ArrayList<>());
     private final AtomicLong letIn = new AtomicLong();
     private final AtomicLong turnedAway = new AtomicLong();
 
-    Siege(EndpointAddress node) {
+    Siege(EndpointAddress node, Timeouts timeouts) {
         this.node = node;
+        this.timeouts = timeouts;
         for (Attack attack : Attack.values()) {
             tries.put(attack, new AtomicLong());
         }
@@ -37,14 +40,18 @@ final class Siege implements AutoCloseable {
         return node;
     }
 
+    Timeouts timeouts() {
+        return timeouts;
+    }
+
     /// Another hostile client with a session.
     Intruder intruder() {
-        return new Intruder(device, node);
+        return new Intruder(device, node, timeouts);
     }
 
     /// An honest client comes, now.
     void newcomer() {
-        SessionOptions options = SessionOptions.defaults().withTimeouts(NEWCOMERS_PATIENCE, NEWCOMERS_PATIENCE);
+        SessionOptions options = SessionOptions.defaults().withTimeouts(timeouts.newcomer(), timeouts.newcomer());
         try (Session session = Session.connect(device, node, options)) {
             session.allocate(64);
         } catch (RdmaException | LeaseException e) {

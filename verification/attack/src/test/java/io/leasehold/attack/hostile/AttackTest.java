@@ -1,10 +1,12 @@
-package io.leasehold.lease;
+package io.leasehold.attack.hostile;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasehold.testsupport.Tier;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -14,16 +16,23 @@ import picocli.CommandLine;
 /// Hostile clients get nothing, and the report says so; where the node's device lies they get something, and it says that.
 @Timeout(600)
 final class AttackTest {
+    /// With 0, each attack runs exactly one round.
+    private static final String SECONDS = "--seconds=" + Tier.of(0.0, 0.5);
+    private static final String SEED = "--seed=" + Tier.of(Tier.QUICK_SEED, 0L);
+    /// Only a hang takes this long.
+    private static final Duration HANG = Duration.ofMinutes(1);
+    private static final Timeouts TIMEOUTS = new Timeouts(HANG, HANG, HANG, HANG, HANG.multipliedBy(3));
+
     private final ByteArrayOutputStream said = new ByteArrayOutputStream();
 
     private int attack(String... options) {
         PrintStream out = new PrintStream(said, true, StandardCharsets.UTF_8);
-        return new CommandLine(new AttackMain(out)).execute(options);
+        return new CommandLine(new AttackMain(out, TIMEOUTS)).execute(options);
     }
 
     @Test
     void aNodeHolds() {
-        int status = attack("--seconds", "0.5", "--any-speed");
+        int status = attack(SECONDS, SEED, "--any-speed");
         assertThat(said.toString(StandardCharsets.UTF_8)).contains("accesses outside a lease 0, crashes and hangs 0")
                 .contains("leaks 0").endsWith("the node held\n");
         assertThat(status).isZero();
@@ -32,7 +41,7 @@ final class AttackTest {
     @ParameterizedTest
     @CsvSource({"WIDEN_BOUNDS,RANGES", "SKIP_INVALIDATION,KEYS"})
     void aDeviceThatLiesIsFoundOut(String lie, String attack) {
-        int status = attack("--seconds", "0.5", "--any-speed", "--planted", lie, "--only", attack);
+        int status = attack(SECONDS, SEED, "--any-speed", "--planted", lie, "--only", attack);
         assertThat(said.toString(StandardCharsets.UTF_8)).doesNotContain("accesses outside a lease 0")
                 .endsWith("THE NODE DID NOT HOLD\n");
         assertThat(status).isEqualTo(1);

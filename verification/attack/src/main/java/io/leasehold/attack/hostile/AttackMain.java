@@ -1,4 +1,4 @@
-package io.leasehold.lease;
+package io.leasehold.attack.hostile;
 
 import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.testkit.Await;
@@ -25,8 +25,6 @@ import picocli.CommandLine.Option;
             "1:something of that is not so", "2:the command line is wrong"})
 public final class AttackMain implements Callable<Integer> {
     private static final double SLOWDOWN_MAX = 2;
-    /// Longer than a session lives in silence, and a connection that does not introduce itself.
-    private static final Duration TIDY = Duration.ofSeconds(30);
     private static final Duration START = Duration.ofMinutes(3);
     /// The speed is taken so many times with an attack and without one, in turns: a machine is not equally quick all the time.
     private static final int TURNS = 3;
@@ -48,24 +46,27 @@ public final class AttackMain implements Callable<Integer> {
     private boolean anySpeed;
 
     private final PrintStream out;
+    private final Timeouts timeouts;
     private final Map<Attack, Double> speeds = new EnumMap<>(Attack.class);
 
-    AttackMain(PrintStream out) {
+    AttackMain(PrintStream out, Timeouts timeouts) {
         this.out = out;
+        this.timeouts = timeouts;
     }
 
     /// Runs it.
     public static void main(String[] arguments) {
-        System.exit(new CommandLine(new AttackMain(System.out)).setCaseInsensitiveEnumValuesAllowed(true).execute(arguments));
+        AttackMain attack = new AttackMain(System.out, Timeouts.COMMAND);
+        System.exit(new CommandLine(attack).setCaseInsensitiveEnumValuesAllowed(true).execute(arguments));
     }
 
     @Override
     public Integer call() throws IOException {
         long chosen = seed == 0 ? new SplittableRandom().nextLong(1_000_000_000) : seed;
         // The attackers stand for other machines: they get a processor of their own, if there are two.
-        try (Neighbour victim = Neighbour.start(VictimMain.class, planted.name(), !anySpeed)) {
+        try (Neighbour victim = Neighbour.start(VictimMain.class, !anySpeed, planted.name(), timeouts.session().toString())) {
             EndpointAddress node = EndpointAddress.parse(victim.line());
-            try (Neighbour honest = Neighbour.start(HonestMain.class, node.toString(), !anySpeed)) {
+            try (Neighbour honest = Neighbour.start(HonestMain.class, !anySpeed, node.toString())) {
                 if (!anySpeed) {
                     Neighbour.leaveTheirProcessor();
                 }
@@ -87,7 +88,7 @@ public final class AttackMain implements Callable<Integer> {
         String before = victim.ask();
         FirstProcessor processor = new FirstProcessor(List.of(victim.process(), honest.process()));
         boolean lives = true;
-        Siege siege = new Siege(node);
+        Siege siege = new Siege(node, timeouts);
         try (siege) {
             for (Attack attack : anySpeed ? List.<Attack>of() : only) {
                 lives &= run(attack, siege, chance.split(), duration(0.5));
@@ -100,7 +101,7 @@ public final class AttackMain implements Callable<Integer> {
             }
         }
         String[] after = {before};
-        boolean clean = Await.holdsWithin(TIDY, () -> {
+        boolean clean = Await.holdsWithin(timeouts.cleanup(), () -> {
             after[0] = victim.ask();
             return after[0].equals(before);
         });
@@ -129,7 +130,7 @@ public final class AttackMain implements Callable<Integer> {
     /// Attacks for a while.
     ///
     /// @return whether it came to an end
-    private static boolean run(Attack attack, Siege siege, SplittableRandom chance, Duration time) {
+    private boolean run(Attack attack, Siege siege, SplittableRandom chance, Duration time) {
         Thread attacker = Thread.ofPlatform().daemon().name("attacker").start(() -> {
             long end = System.nanoTime() + time.toNanos();
             do {
@@ -140,7 +141,7 @@ public final class AttackMain implements Callable<Integer> {
                 }
             } while (System.nanoTime() - end < 0);
         });
-        return Await.holdsWithin(time.plus(TIDY), () -> !attacker.isAlive());
+        return Await.holdsWithin(time.plus(timeouts.cleanup()), () -> !attacker.isAlive());
     }
 
     /// Rounds a second of their processor's time while `meanwhile` runs.
