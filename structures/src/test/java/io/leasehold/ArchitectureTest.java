@@ -27,7 +27,7 @@ final class ArchitectureTest {
     /// through its constructor, so that one seed replays a failure. Full names; a class brings its nested classes along.
     private static final Set<String> TIME_AND_CHANCE_ALLOWED = Set.of("io.leasehold.rdma.Deadline",
             "io.leasehold.rdma.internal.NicClock",
-            "io.leasehold.lease.SystemClock", "io.leasehold.structures.SystemSources");
+            "io.leasehold.lease.internal.time.SystemClock", "io.leasehold.structures.internal.memory.leased.SystemSources");
 
     /// Measures how long real things take, and records when they happened.
     private static final String TESTKIT = "io.leasehold.testkit";

@@ -6,6 +6,7 @@ import static io.leasehold.rdma.RendezvousFixtures.publisherOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.leasehold.rdma.internal.BarrierRecord;
 import io.leasehold.testsupport.Memcached;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.examples.kvs.KvsServer.Limits;
 import io.leasehold.examples.kvs.Statistics.Counter;
+import io.leasehold.examples.kvs.protocol.Answers;
+import io.leasehold.examples.kvs.protocol.Item;
+import io.leasehold.examples.kvs.protocol.Room;
 import io.leasehold.testkit.Await;
 import java.io.IOException;
 import java.io.UncheckedIOException;

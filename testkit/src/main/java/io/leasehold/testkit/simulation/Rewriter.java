@@ -52,7 +52,8 @@ public final class Rewriter implements ClassFileTransformer {
         "java/util/concurrent/CompletableFuture", "java/util/concurrent/ThreadLocalRandom",
         "java/util/concurrent/ScheduledThreadPool", "java/lang/VirtualThread", "com/github/benmanes/"};
     /// One of a process, as class and field.
-    private static final Set<String> OWNED = Set.of("io/leasehold/lease/SessionTimer.TASKS", "io/leasehold/lease/SessionTimer.BEATS");
+    private static final Set<String> OWNED = Set.of("io/leasehold/lease/internal/client/control/SessionTimer.TASKS",
+            "io/leasehold/lease/internal/client/control/SessionTimer.BEATS");
 
     private static volatile @Nullable Instrumentation instrumentation;
     private static volatile @Nullable PlantedFault planted;

@@ -1,7 +1,8 @@
-package io.leasehold.rdma;
+package io.leasehold.rdma.internal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasehold.rdma.Rendezvous;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
