@@ -13,12 +13,16 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.lang.ArchCondition;
 import com.tngtech.archunit.lang.ConditionEvents;
 import com.tngtech.archunit.lang.SimpleConditionEvent;
+import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ThreadLocalRandom;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// The rules of the architecture, checked on the compiled classes of rdma-core, testkit, lease and structures.
 final class ArchitectureTest {
@@ -36,6 +40,13 @@ final class ArchitectureTest {
     private static final Map<String, Integer> CLASSES_MIN =
             Map.of("io.leasehold.rdma", 60, "io.leasehold.testkit", 20, "io.leasehold.lease", 60, "io.leasehold.structures", 50);
 
+    /// The internal packages of each module, bottom first.
+    private static final Map<String, List<String>> LAYERS = Map.of(
+            "lease", List.of("time", "protocol", "membership", "node.memory", "node.fabric", "node.grant", "node", "client.control",
+                    "client.data"),
+            "structures", List.of("memory", "value", "async", "events", "memory.leased", "map.layout", "map.state", "map.resize", "map",
+                    "queue.layout", "queue"));
+
     private static final JavaClasses CLASSES =
             new ClassFileImporter().withImportOption(new ImportOption.DoNotIncludeTests())
                     .withImportOption(location -> !location.contains("-tests.jar")).importPackages(CLASSES_MIN.keySet());
@@ -46,6 +57,42 @@ final class ArchitectureTest {
             long seen = CLASSES.stream().filter(type -> isIn(type, name)).count();
             assertThat(seen).as("classes seen in %s", name).isGreaterThanOrEqualTo(countMin);
         });
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"lease", "structures"})
+    void anInternalPackageUsesOnlyEarlierOnes(String module) {
+        String internal = "io.leasehold." + module + ".internal";
+        List<String> packages = LAYERS.get(module).stream().map(layer -> internal + "." + layer).toList();
+        assertThat(CLASSES.stream().filter(type -> isIn(type, internal)).map(JavaClass::getPackageName).distinct())
+                .containsExactlyInAnyOrderElementsOf(packages);
+        for (int i = 1; i < packages.size(); i++) {
+            noClasses().that().resideInAnyPackage(packages.subList(0, i).toArray(String[]::new))
+                    .should().dependOnClassesThat().resideInAPackage(packages.get(i))
+                    .check(CLASSES);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"lease, client, node", "lease, node, client", "structures, map, queue", "structures, queue, map"})
+    void neitherSideUsesTheOther(String module, String side, String other) {
+        noClasses().that().resideInAPackage("io.leasehold." + module + ".internal." + side + "..")
+                .should().dependOnClassesThat().resideInAPackage("io.leasehold." + module + ".internal." + other + "..")
+                .check(CLASSES);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"lease", "structures"})
+    void internalPackagesUseNoFacadeOfTheirModule(String module) {
+        noClasses().that().resideInAPackage("io.leasehold." + module + ".internal..")
+                .should().dependOnClassesThat(describe("are facades", type -> type.getPackageName().equals("io.leasehold." + module)
+                        && !isValueType(type.getBaseComponentType())))
+                .because("the facades are built on them")
+                .check(CLASSES);
+    }
+
+    private static boolean isValueType(JavaClass type) {
+        return type.isRecord() || type.isEnum() || type.isInterface() || type.isAssignableTo(Throwable.class);
     }
 
     @Test
