@@ -33,6 +33,8 @@
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
     <!-- Empty, so that -DargLine=... (or a coverage agent) can add JVM flags to the tests. -->
     <argLine/>
+    <!-- The highest JIT level of the test JVMs. Modules that count allocations keep it at 4, for escape analysis. -->
+    <test.jit.level>4</test.jit.level>
 
     <archunit.version>1.5.0</archunit.version>
     <assertj.version>3.27.7</assertj.version>
@@ -156,7 +158,7 @@
             </includes>
             <!-- Class path: test engines and package-private access need no flags there. -->
             <useModulePath>false</useModulePath>
-            <argLine>@{argLine} -Xmx2g --enable-native-access=ALL-UNNAMED</argLine>
+            <argLine>@{argLine} -Xmx2g --enable-native-access=ALL-UNNAMED -XX:TieredStopAtLevel=${test.jit.level}</argLine>
             <!-- A test that hangs fails the build instead of holding it. -->
             <forkedProcessTimeoutInSeconds>1800</forkedProcessTimeoutInSeconds>
             <!-- Defaults: the same name with -D on mvn's command line wins, e.g. -Djqwik.tries.default=50. -->
@@ -210,6 +212,12 @@
   </build>
 
   <profiles>
+    <profile>
+      <!-- At small counts the optimising compiler takes more processor time than it saves. -->
+      <id>quick-tier</id>
+      <activation><property><name>leasehold.tier</name><value>!long</value></property></activation>
+      <properties><test.jit.level>1</test.jit.level></properties>
+    </profile>
     <profile>
       <!-- What bin/test needs to run tests by `java` in the guest: target/rdma-classpath of each module with tests. -->
       <id>rdma</id>

@@ -16,6 +16,8 @@
   <properties>
     <!-- Most tests wait for deadlines; two JVMs wait for half as long. -->
     <forkCount>2</forkCount>
+    <!-- Tests count the allocations of optimised code. -->
+    <test.jit.level>4</test.jit.level>
   </properties>
 
   <dependencies>

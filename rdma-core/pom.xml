@@ -16,6 +16,8 @@
   <properties>
     <!-- The longest tests wait for timeouts, so a second JVM runs the others meanwhile. -->
     <forkCount>2</forkCount>
+    <!-- Tests count the allocations of optimised code. -->
+    <test.jit.level>4</test.jit.level>
   </properties>
 
   <dependencies>

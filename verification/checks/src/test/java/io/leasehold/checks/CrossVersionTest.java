@@ -15,6 +15,7 @@ import io.leasehold.lease.SessionOptions;
 import io.leasehold.rdma.Link;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.RemoteHashMap;
+import io.leasehold.testsupport.Tier;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -44,7 +45,9 @@ final class CrossVersionTest {
     static Stream<Arguments> deployments() {
         Stream<Arguments> uniform = Stream.of(Link.TCP, Link.SHARED_MEMORY).flatMap(link -> Stream.of(Nodes.Version.values())
                 .flatMap(version -> Stream.of(arguments(link, List.of(version)), arguments(link, List.of(version, version)))));
-        return Stream.concat(uniform, Stream.of(arguments(Link.TCP, List.of(Nodes.Version.RELEASED, Nodes.Version.CURRENT))));
+        Stream<Arguments> few = Stream.of(arguments(Link.TCP, List.of(Nodes.Version.RELEASED)),
+                arguments(Link.SHARED_MEMORY, List.of(Nodes.Version.CURRENT)));
+        return Stream.concat(Tier.of(few, uniform), Stream.of(arguments(Link.TCP, List.of(Nodes.Version.RELEASED, Nodes.Version.CURRENT))));
     }
 
     @ParameterizedTest(name = "over {0} with nodes {1}")

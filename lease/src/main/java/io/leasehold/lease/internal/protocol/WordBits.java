@@ -6,7 +6,7 @@ public final class WordBits {
     }
 
     public static long word(int era, int units) {
-        return (long) era << Integer.SIZE | units & 0xffff_ffffL;
+        return ((long) era << Integer.SIZE) | Integer.toUnsignedLong(units);
     }
 
     public static int eraOf(long word) {
