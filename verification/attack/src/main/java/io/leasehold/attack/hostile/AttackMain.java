@@ -103,8 +103,9 @@ public final class AttackMain implements Callable<Integer> {
         String[] after = {before};
         boolean clean = Await.holdsWithin(timeouts.cleanup(), () -> {
             after[0] = victim.ask();
-            return after[0].equals(before);
-        });
+            // Without the honest client the counts never return to what they were.
+            return after[0].equals(before) || !honest.isAlive();
+        }) && after[0].equals(before);
         return report(siege, lives && victim.isAlive() && honest.isAlive(), clean ? "0" : after[0] + "; and before " + before);
     }
 
