@@ -5,7 +5,9 @@ import io.leasehold.rdma.DeviceAttributes;
 import io.leasehold.rdma.MemoryRegion;
 import io.leasehold.rdma.MemoryWindowType;
 import io.leasehold.rdma.ProtectionDomain;
+import io.leasehold.rdma.QueuePair;
 import io.leasehold.rdma.RdmaDevice;
+import io.leasehold.rdma.SendBatch;
 import java.lang.foreign.MemorySegment;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
@@ -52,6 +54,22 @@ public final class AlteredDevice {
         return proxy(RdmaDevice.class, (method, arguments) -> {
             Object result = invoke(device, method, arguments);
             return result instanceof ProtectionDomain domain ? domain(domain, registering) : result;
+        });
+    }
+
+    /// `device`, whose queue pairs say that their fence is unreliable, and fail the test if one is asked for.
+    public static RdmaDevice withoutFence(RdmaDevice device) {
+        return withoutFence(RdmaDevice.class, device);
+    }
+
+    private static <T> T withoutFence(Class<T> type, T target) {
+        return proxy(type, (method, arguments) -> switch (method.getName()) {
+            case "hasReliableFence" -> false;
+            case "fence", "afterReads" -> throw new AssertionError("a request was fenced");
+            case "allocateProtectionDomain" -> withoutFence(ProtectionDomain.class, (ProtectionDomain) invoke(target, method, arguments));
+            case "createQueuePair" -> withoutFence(QueuePair.class, (QueuePair) invoke(target, method, arguments));
+            case "newSendBatch" -> withoutFence(SendBatch.class, (SendBatch) invoke(target, method, arguments));
+            default -> invoke(target, method, arguments);
         });
     }
 

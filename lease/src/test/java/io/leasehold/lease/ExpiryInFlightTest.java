@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.Hostility;
 import io.leasehold.rdma.Link;
+import io.leasehold.rdma.RdmaDevice;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.Arrays;
@@ -14,8 +15,12 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Leases expire while their requests are in flight on a fabric that delays every WRITE between packets and replays every READ.
+@ParameterizedClass(name = "reliable fence: {0}")
+@ValueSource(booleans = {true, false})
 @Timeout(120)
 final class ExpiryInFlightTest {
     private static final int BYTES = 8192;
@@ -25,13 +30,22 @@ final class ExpiryInFlightTest {
 
     private final MemoryNode node = MemoryNode.start(NodeOptions.ofMemory(4 << 20)
             .withDevice(LOCAL.withHostility(new Hostility(1, 0, 1, 4_000, 0, 0))));
-    private final Session session = Session.connect(node.address(), SessionOptions.defaults().withDevice(LOCAL));
-    private final RemoteAddress memory = session.allocate(BYTES);
-    private final Lease lasting = session.acquire(request(Duration.ofSeconds(30)).autoExtended());
+    private final RdmaDevice device = RdmaDevice.open(LOCAL);
+    private final Session session;
+    private final RemoteAddress memory;
+    private final Lease lasting;
+
+    ExpiryInFlightTest(boolean hasReliableFence) {
+        session = Session.connect(hasReliableFence ? device : AlteredDevice.withoutFence(device), node.address(),
+                SessionOptions.defaults());
+        memory = session.allocate(BYTES);
+        lasting = session.acquire(request(Duration.ofSeconds(30)).autoExtended());
+    }
 
     @AfterEach
     void close() {
         session.close();
+        device.close();
         node.close();
     }
 

@@ -27,6 +27,12 @@ public interface QueuePair extends AutoCloseable {
         return 256;
     }
 
+    /// Whether the device can retransmit a fenced request. Soft-RoCE cannot: the request waits for itself, and the queue pair stalls.
+    /// On such a device, wait for the completions instead of using [SendBatch#fence()] or [SendBatch#afterReads()].
+    default boolean hasReliableFence() {
+        return true;
+    }
+
     /// A new reusable builder of send-queue requests for this queue pair. Any number may exist; each is for one thread at a time.
     SendBatch newSendBatch();
 

@@ -45,6 +45,11 @@ public abstract class ForwardingQueuePair implements QueuePair {
     }
 
     @Override
+    public boolean hasReliableFence() {
+        return delegate.hasReliableFence();
+    }
+
+    @Override
     public int maxWholeWriteBytes() {
         return delegate.maxWholeWriteBytes();
     }

@@ -147,6 +147,11 @@ public final class VerbsQueuePair implements QueuePair {
     }
 
     @Override
+    public boolean hasReliableFence() {
+        return !device.isRxe();
+    }
+
+    @Override
     public int maxWholeWriteBytes() {
         return transitions.pathMtuBytes();
     }

@@ -173,14 +173,16 @@ public final class ChainPath {
             return Attempt.TAKEN;
         }
         int from = chain.from;
-        int wanted = Math.min(chain.size() - from, pair.depth());
-        if (!pair.reserve(wanted)) {
+        int wanted = Math.min((pair.hasReliableFence ? chain.size() : chain.nextFence()) - from, pair.depth());
+        // In place of a fence a change takes the whole send queue until it is posted, so no caller's READ is in flight before it.
+        int barrier = !pair.hasReliableFence && chain.beginsWithChange() ? pair.depth() - wanted : 0;
+        if (!pair.reserve(wanted + barrier)) {
             return Attempt.LATER;
         }
         // Only now: while places are held nobody replaces the keys of this pair's generation.
         int count = Math.min(chain.postable(pair), from + wanted) - from;
         if (count == 0) {
-            release(pair, wanted);
+            release(pair, wanted + barrier);
             return refuseUnposted(chain, pair);
         }
         if (count < wanted) {
@@ -193,6 +195,9 @@ public final class ChainPath {
         chain.forgetError();
         chain.prepareState(WorkChain.POSTING);
         PostStatus status = chain.build(pair).post();
+        if (barrier > 0) {
+            pair.shrink(barrier);
+        }
         if (status != PostStatus.POSTED) {
             return unposted(chain, pair, count, status);
         }

@@ -29,6 +29,8 @@ public final class DataPair {
     public final int generation;
     /// The longest WRITE that has no effect if the node refuses it.
     final int maxWholeWriteBytes;
+    /// If not, [ChainPath] holds changes back until the READs before them have completed.
+    final boolean hasReliableFence;
     /// The chains that it flushed before they were carried out, in any order; [WorkChain#flushOrder] tells the true one.
     public final ConcurrentLinkedQueue<WorkChain> flushed = new ConcurrentLinkedQueue<>();
     private final int depth;
@@ -43,6 +45,7 @@ public final class DataPair {
         this.generation = generation;
         this.depth = depth;
         maxWholeWriteBytes = queuePair.maxWholeWriteBytes();
+        hasReliableFence = queuePair.hasReliableFence();
         word = new AtomicLong(depth);
     }
 

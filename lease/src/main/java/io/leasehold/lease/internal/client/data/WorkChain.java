@@ -301,6 +301,20 @@ public final class WorkChain {
         return size;
     }
 
+    /// Whether the next operation to post is a WRITE or an atomic.
+    boolean beginsWithChange() {
+        return kinds[from] != Kind.READ;
+    }
+
+    /// The position of the next change that follows a READ, or the end of the chain.
+    int nextFence() {
+        int at = from + 1;
+        while (at < size && (kinds[at] == Kind.READ || kinds[at - 1] != Kind.READ)) {
+            at++;
+        }
+        return at;
+    }
+
     /// The lease whose end kept it from being posted.
     ChainLease expired() {
         for (int i = 0; i < reliedCount; i++) {
@@ -330,7 +344,7 @@ public final class WorkChain {
                     requests.compareAndSwap(id, region, locals[i], remotes[i], key, operands[i], desireds[i]);
                 case FETCH_AND_ADD -> requests.fetchAndAdd(id, region, locals[i], remotes[i], key, operands[i]);
             }
-            if (kinds[i] != Kind.READ) {
+            if (kinds[i] != Kind.READ && target.hasReliableFence) {
                 // Also at the start of a chain: if it overtook another caller's READ that is then refused, it would be in doubt.
                 requests.afterReads();
             }
