@@ -123,7 +123,23 @@ final class QueueUndeliveredTest {
         assertThat(queue).isEmpty();
         queue.add(-1L);
         assertThat(queue.poll()).isEqualTo(-1L);
-        assertThat(node.allocatedBytes()).as("segments with %d elements, and their blocks, are given back", ALL.size())
-                .isLessThan(full / 3);
+        // The asynchronous calls acknowledge after their futures have completed, so that may still be in flight.
+        Await.until(Duration.ofSeconds(20), "the segments and their blocks to be given back",
+                () -> queue.poll() == null && node.allocatedBytes() < full / 3);
+    }
+
+    @Test
+    void aLateAcknowledgementFreesTheSegmentsBehindIt() {
+        RemoteQueue<Long> queue = open(ACKNOWLEDGED);
+        queue.addAll(ALL);
+        long full = node.allocatedBytes();
+        Delivery<Long> slow = queue.receiveNow();
+        queue.clear();
+        assertThat(node.allocatedBytes()).isEqualTo(full);
+
+        slow.acknowledge();
+
+        assertThat(queue.poll()).isNull();
+        assertThat(node.allocatedBytes()).isLessThan(full / 3);
     }
 }

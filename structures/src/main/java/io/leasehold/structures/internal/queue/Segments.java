@@ -41,6 +41,8 @@ public final class Segments {
     /// Whether `head` was moved by this session since the last recycling.
     private volatile boolean isDue;
     private volatile long blockedSince = NEVER;
+    /// The segment that was examined last for recycling, and so the one whose claims may block it.
+    private volatile long examined;
     private final ReentrantLock recycling = new ReentrantLock();
     /// See [#nextTag()].
     private final AtomicLong tags;
@@ -158,6 +160,9 @@ public final class Segments {
 
     /// Gives back the block of an element that was taken alone, unless that is done with its segment.
     void retireTaken(ElementPlace place) {
+        if (place.segment() == examined) {
+            isDue = true;
+        }
         if (QueueSlot.isHeavy(place.run()) && QueueSlot.runCount(place.run()) == 1) {
             retireBlock(place.segment(), place.run());
         }
@@ -245,6 +250,7 @@ public final class Segments {
         if (behind <= 0) {
             return false;
         }
+        examined = segment;
         int slots = addSlots(access, segment, 0, slots());
         int next = addNext(access, segment);
         access.execute();
