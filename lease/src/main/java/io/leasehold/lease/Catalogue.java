@@ -82,8 +82,18 @@ final class Catalogue {
         }
         Session part = parts.apply(NODE);
         String own = ControlCodec.CATALOGUE_PREFIX + kind + "/" + name;
-        NamedMemory memory = create ? part.openOrCreate(own, ENTRY_BYTES) : part.open(own);
-        return new Entry(memory, read(part, memory));
+        long deadlineNanos = part.core().deadline();
+        while (true) {
+            NamedMemory memory = create ? part.openOrCreate(own, ENTRY_BYTES) : part.open(own);
+            try {
+                return new Entry(memory, read(part, memory));
+            } catch (NoSuchNameException e) {
+                // The node frees an entry whose word has become 0.
+                if (!create || SystemClock.NANOS.getAsLong() - deadlineNanos > 0) {
+                    throw e;
+                }
+            }
+        }
     }
 
     private static long read(Session part, NamedMemory memory) {
@@ -103,6 +113,9 @@ final class Catalogue {
         while (true) {
             try (Lease lease = lease(part, entry.memory, AccessRight.ATOMIC)) {
                 return lease.compareAndSwap(0, entry.word, word) == entry.word;
+            } catch (NoSuchNameException _) {
+                // Another client has freed the name, and the node its entry.
+                return false;
             } catch (OutcomeUnknownException e) {
                 // A word is never the same again, so it tells.
                 long now = readInDoubt(part, entry.memory, e);

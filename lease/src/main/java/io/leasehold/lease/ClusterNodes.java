@@ -10,6 +10,8 @@ import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.IntPredicate;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -112,7 +114,7 @@ final class ClusterNodes implements SessionNodes {
                     + " ms ago, and is not tried again yet: " + last.cause.getMessage(), last.cause);
         }
         try {
-            SessionCore core = SessionCore.connect(device, false, member.address(), options, ids.get());
+            SessionCore core = new Succession(device, false, () -> cluster.member(member.number()).address(), options, ids).first();
             failures.set(member.number(), null);
             return core;
         } catch (NodeUnavailableException e) {
@@ -131,22 +133,26 @@ final class ClusterNodes implements SessionNodes {
 
     @Override
     public List<Integer> order(Placement placement) {
+        return order(placement, this::seemsWell);
+    }
+
+    List<Integer> order(Placement placement, IntPredicate seemsWell) {
         return switch (placement) {
             case Placement.On(int node) -> List.of(node);
             case Placement.HashedBy(String key) -> {
                 List<Integer> all = numbers();
                 yield all.isEmpty() ? all : Placement.order(key, all).subList(0, 1);
             }
-            case Placement.Anywhere() -> inTurn();
+            case Placement.Anywhere() -> inTurn(seemsWell);
         };
     }
 
     /// Those that seem well first, in turn; then the others.
-    private List<Integer> inTurn() {
+    private List<Integer> inTurn(IntPredicate seemsWell) {
         List<Integer> well = new ArrayList<>();
         List<Integer> rest = new ArrayList<>();
         for (ClusterMember member : cluster.members()) {
-            (seemsWell(member) ? well : rest).add(member.number());
+            (seemsWell.test(member.number()) ? well : rest).add(member.number());
         }
         if (!well.isEmpty()) {
             Collections.rotate(well, -Math.floorMod(turn.getAndIncrement(), well.size()));
@@ -155,14 +161,22 @@ final class ClusterNodes implements SessionNodes {
         return well;
     }
 
-    private boolean seemsWell(ClusterMember member) {
-        SessionCore core = cores.get(member.number());
-        return core == null ? !member.isSuspect() : core.state().isOpen();
+    boolean seemsWell(int node, Predicate<SessionCore> isConnected) {
+        SessionCore core = cores.get(node);
+        return core == null ? !cluster.member(node).isSuspect() : isConnected.test(core);
     }
 
     @Override
     public boolean seemsWell(int node) {
-        return seemsWell(cluster.member(node));
+        return seemsWell(node, core -> core.state().isOpen());
+    }
+
+    @Override
+    public SessionNodes successor(long timeoutNanos) {
+        if (closed) {
+            throw new IllegalStateException("session is closed; it has no successor");
+        }
+        return new ClusterSuccessor(this);
     }
 
     @Override
@@ -181,7 +195,7 @@ final class ClusterNodes implements SessionNodes {
         for (int i = 0; i < NODES_MAX; i++) {
             SessionCore core = cores.get(i);
             if (core != null) {
-                core.close();
+                core.succession().close();
             }
         }
         device.close();

@@ -44,6 +44,7 @@ public abstract sealed class LeaseException extends RuntimeException permits Acc
             case LeaseConflictException _ -> new LeaseConflictException(message, this);
             case LeaseExpiredException _ -> new LeaseExpiredException(message, this);
             case NoSuchNameException _ -> new NoSuchNameException(message, this);
+            case NodeRestartedException _ -> new NodeRestartedException(message, this);
             case NodeUnavailableException _ -> new NodeUnavailableException(message, this);
             case OutOfBoundsException _ -> new OutOfBoundsException(message, this);
             case OutcomeUnknownException _ -> this;

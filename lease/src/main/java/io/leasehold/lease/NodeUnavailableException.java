@@ -4,11 +4,15 @@ import org.jspecify.annotations.Nullable;
 
 /// Thrown when the memory node does not answer: nothing was changed by the operation that failed. It can succeed when the node is
 /// back. A lease that was asked for and is granted after that is relinquished at once.
-public final class NodeUnavailableException extends LeaseException {
+public sealed class NodeUnavailableException extends LeaseException permits NodeRestartedException {
     private static final long serialVersionUID = 1;
 
     NodeUnavailableException(String message, @Nullable Throwable cause) {
-        super(Effect.NONE, true, message, cause);
+        this(true, message, cause);
+    }
+
+    NodeUnavailableException(boolean retryable, String message, @Nullable Throwable cause) {
+        super(Effect.NONE, retryable, message, cause);
     }
 
     NodeUnavailableException(String message) {

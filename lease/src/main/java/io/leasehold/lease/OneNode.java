@@ -37,9 +37,14 @@ record OneNode(SessionCore core, boolean owned) implements SessionNodes {
     }
 
     @Override
+    public SessionNodes successor(long timeoutNanos) {
+        return new OneNode(core.succession().awaitOpen(timeoutNanos), false);
+    }
+
+    @Override
     public void close() {
         if (owned) {
-            core.close();
+            core.succession().close();
         }
     }
 }

@@ -2,12 +2,18 @@ package io.leasehold.lease;
 
 import io.leasehold.lease.internal.client.control.ControlCall;
 import io.leasehold.lease.internal.protocol.ControlCodec;
+import io.leasehold.lease.internal.protocol.ControlMessage.AllocateAs;
 import io.leasehold.lease.internal.protocol.ControlMessage.AllocateExtent;
 import io.leasehold.lease.internal.protocol.ControlMessage.Allocated;
+import io.leasehold.lease.internal.protocol.ControlMessage.Count;
+import io.leasehold.lease.internal.protocol.ControlMessage.CountUnregistered;
 import io.leasehold.lease.internal.protocol.ControlMessage.Done;
 import io.leasehold.lease.internal.protocol.ControlMessage.Failed;
 import io.leasehold.lease.internal.protocol.ControlMessage.Range;
+import io.leasehold.lease.internal.protocol.ControlMessage.Reply;
+import io.leasehold.lease.internal.protocol.ControlMessage.Request;
 import io.leasehold.lease.internal.protocol.ControlMessage.Retire;
+import io.leasehold.lease.internal.protocol.ControlMessage.RetireAs;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,8 +27,9 @@ import java.util.stream.Stream;
 ///
 /// Writing takes an [LeaseMode#EXCLUSIVE] lease everywhere in a heap; reading, and in the root and in [HeapKind#INDEX] chunks
 /// atomics, may be leased [LeaseMode#UNCHECKED]. What is retired goes to quarantine, and is handed out again only after every
-/// lease that was granted before and overlaps it has ended. Where the heap needs that memory sooner, leases on [HeapKind#DATA]
-/// chunks that are [LeaseMode#UNCHECKED] end at their next deadline, whatever their longest life.
+/// lease that was granted before and overlaps it has ended. Where the heap needs that memory sooner, leases on its
+/// chunks that are [LeaseMode#UNCHECKED] end at their next deadline, whatever their longest life. If all users of the heap write through
+/// a [HeapWriter], the node takes empty chunks back, and a request for a lease there throws [OutOfBoundsException].
 ///
 /// A handle means one heap. After that is destroyed every request throws [NoSuchNameException], whatever has its name or its addresses.
 ///
@@ -37,12 +44,15 @@ public final class RemoteHeap {
     private final boolean created;
     /// Shared with the handles of its parts, which are destroyed with it.
     private final AtomicBoolean isDestroyed;
+    /// The number of the [HeapWriter] that allocates and retires; 0 for none.
+    private final long writer;
 
     RemoteHeap(SessionCore core, Identity identity, boolean created) {
-        this(core, identity, created, new AtomicBoolean());
+        this(core, identity, created, new AtomicBoolean(), 0);
     }
 
-    private RemoteHeap(SessionCore core, Identity identity, boolean created, AtomicBoolean isDestroyed) {
+    private RemoteHeap(SessionCore core, Identity identity, boolean created, AtomicBoolean isDestroyed, long writer) {
+        this.writer = writer;
         this.isDestroyed = isDestroyed;
         this.core = core;
         this.identity = identity;
@@ -52,6 +62,68 @@ public final class RemoteHeap {
 
     Identity identity() {
         return identity;
+    }
+
+    RemoteHeap as(long writerNumber) {
+        return new RemoteHeap(core, identity, created, isDestroyed, writerNumber);
+    }
+
+    /// The same heap for another session of its node, such as a [successor][Session#successor]. It does not ask the node.
+    ///
+    /// @throws NodeRestartedException if the node has restarted since the heap was opened
+    public RemoteHeap in(Session session) {
+        SessionCore other = session.on(identity.node()).core();
+        if (other.epoch() != identity.epoch()) {
+            throw NodeRestartedException.of("'" + name + "' was lost when node " + identity.node() + " restarted; the request changed"
+                    + " nothing, and repeating it cannot help: open the name again");
+        }
+        return new RemoteHeap(other, identity, false, isDestroyed, 0);
+    }
+
+    /// Makes a writer, which is not registered yet.
+    ///
+    /// @param onRecall runs after each heartbeat for as long as a sweep waits for the writer; it must not block
+    public HeapWriter writer(Runnable onRecall) {
+        return new HeapWriter(core, this, onRecall);
+    }
+
+    /// Has `listener` run after each heartbeat for as long as the heap needs a sweep. It must not block, and the session holds it weakly.
+    public void onSweepNeeded(Runnable listener) {
+        core.notices().onSweepNeeded(identity.id(), listener);
+    }
+
+    /// Begins a sweep.
+    ///
+    /// @param compacts whether the sweeper can move blocks out of sparse chunks
+    /// @throws LeaseConflictException if another sweep is running, or the heap has [unregistered users][#hasUnregisteredUsers()]
+    public HeapSweep sweep(boolean compacts) {
+        if (!core.offersUpkeep()) {
+            throw new LeaseConflictException("node " + identity.node() + " is too old to allow a sweep of '" + name + "'");
+        }
+        return new HeapSweep(this, compacts);
+    }
+
+    /// Whether a live session has used the heap without a [HeapWriter], as a 0.1.0 client does; also `true` if the node cannot tell.
+    public boolean hasUnregisteredUsers() {
+        return !core.offersUpkeep() || call("count the users", new CountUnregistered(identity.id()), Count.class).count() > 0;
+    }
+
+    <R extends Reply> R call(String operation, Request request, Class<R> expected) {
+        try {
+            return core.call(operation + " in heap " + name, request, expected);
+        } catch (NoSuchNameException e) {
+            isDestroyed.set(true);
+            throw identity.gone(e);
+        }
+    }
+
+    static List<Range> ranges(List<Extent> extents) {
+        return extents.stream().map(extent -> new Range(extent.address().offset(), extent.lengthBytes())).toList();
+    }
+
+    private Request retirement(List<Extent> extents) {
+        Retire retire = new Retire(identity.id(), ranges(extents));
+        return writer == 0 ? retire : new RetireAs(writer, retire);
     }
 
     /// Fails if an earlier request of this handle found the heap destroyed; it does not ask the node. For callers that serve reads from a
@@ -92,7 +164,7 @@ public final class RemoteHeap {
         RemoteHeap opened = part.openHeap(name, partRootBytes);
         try {
             core.names().requireExists(identity);
-            return new RemoteHeap(opened.core, opened.identity, opened.created, isDestroyed);
+            return new RemoteHeap(opened.core, opened.identity, opened.created, isDestroyed, 0);
         } catch (NoSuchNameException e) {
             // The destroyer may have passed that node already, and then no other client would ever free the new part.
             try {
@@ -120,8 +192,9 @@ public final class RemoteHeap {
     public List<Extent> allocate(HeapKind kind, long minBytes, long preferredBytes, int count) {
         String operation = "allocate in heap " + name;
         core.state().requireOpen(operation);
-        List<ControlCall> calls = Stream.generate(() -> new ControlCall(operation, new AllocateExtent(identity.id(), kind, minBytes,
-                preferredBytes), core.deadline(), null)).limit(count).toList();
+        AllocateExtent allocate = new AllocateExtent(identity.id(), kind, minBytes, preferredBytes);
+        Request request = writer == 0 ? allocate : new AllocateAs(writer, allocate);
+        List<ControlCall> calls = Stream.generate(() -> new ControlCall(operation, request, core.deadline(), null)).limit(count).toList();
         core.control().start(calls);
         List<Extent> extents = new ArrayList<>(count);
         LeaseException failure = null;
@@ -151,8 +224,7 @@ public final class RemoteHeap {
     public void retire(List<Extent> ranges) {
         for (int from = 0; from < ranges.size(); from += RETIRED_MAX) {
             List<Extent> part = ranges.subList(from, Math.min(ranges.size(), from + RETIRED_MAX));
-            List<Range> offsets = part.stream().map(range -> new Range(range.address().offset(), range.lengthBytes())).toList();
-            core.call("retire in heap " + name, new Retire(identity.id(), offsets), Done.class);
+            core.call("retire in heap " + name, retirement(part), Done.class);
         }
     }
 
@@ -161,8 +233,7 @@ public final class RemoteHeap {
     public CompletableFuture<Void> retireAsync(List<Extent> ranges) {
         CompletableFuture<Void> future = new CompletableFuture<>();
         core.state().requireOpen("retire in heap " + name);
-        List<Range> offsets = ranges.stream().map(range -> new Range(range.address().offset(), range.lengthBytes())).toList();
-        ControlCall retire = new ControlCall("retire in heap " + name, new Retire(identity.id(), offsets), core.deadline(), (call, end) -> {
+        ControlCall retire = new ControlCall("retire in heap " + name, retirement(ranges), core.deadline(), (call, end) -> {
             switch (end) {
                 case RuntimeException failure -> future.completeExceptionally(failure);
                 case Failed failed -> future.completeExceptionally(core.state().exception(call.operation(), failed, call.elapsedNanos()));

@@ -10,6 +10,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Report;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reported;
 import io.leasehold.lease.internal.protocol.ControlMessage.Unprotect;
 import io.leasehold.lease.internal.protocol.ControlMessage.Unprotected;
+import io.leasehold.lease.internal.time.SystemClock;
 import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.RdmaDevice;
 import java.security.SecureRandom;
@@ -29,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 /// long as the session gives signs of life, which it does by itself.
 ///
 /// At a cluster it is connected to each node when that is first needed. What is at a node that dies or is started anew is lost to
-/// the session for good, and fails with [NodeUnavailableException]; the rest goes on. A new session reaches the node's new run.
+/// the session for good, and fails with [NodeUnavailableException]; the rest goes on. Its [#successor] reaches the node's new run.
 /// Names are the cluster's, wherever it is that they lead; a session with one node alone finds what was named by such sessions.
 ///
 /// Every blocking call ends within [SessionOptions#requestTimeout()] (plus the patience that a request states), with a
@@ -48,9 +49,9 @@ public final class Session implements AutoCloseable {
         names = null;
     }
 
-    private Session(ClusterNodes nodes) {
+    private Session(SessionNodes nodes) {
         this.nodes = nodes;
-        names = new ClusterNames(nodes, new Catalogue(this::on, RANDOM_IDS), this::on);
+        names = nodes instanceof OneNode ? null : new ClusterNames(nodes, new Catalogue(this::on, RANDOM_IDS), this::on);
     }
 
     /// Ids of sessions, which are their secrets too.
@@ -70,7 +71,7 @@ public final class Session implements AutoCloseable {
     public static Session connect(EndpointAddress node, SessionOptions options) {
         RdmaDevice device = RdmaDevice.open(options.device());
         try {
-            return new Session(SessionCore.connect(device, true, node, options, RANDOM_IDS.get()), true);
+            return new Session(new Succession(device, true, () -> node, options, RANDOM_IDS).first(), true);
         } catch (RuntimeException e) {
             device.close();
             throw e;
@@ -130,6 +131,32 @@ public final class Session implements AutoCloseable {
         return nodes.only("isOpen").state().isOpen();
     }
 
+    /// Returns a session that works in place of this one: this one's connection while it is open, and afterwards a new one. All callers
+    /// share it, it closes with the session that the program connected, and closing it does nothing. Maps and queues use it by themselves.
+    ///
+    /// Leases and allocations of an ended session stay dead, and none of its requests takes effect once a successor is returned. In a
+    /// cluster this does not wait: an operation fails with [NodeUnavailableException] while its node is being reconnected.
+    ///
+    /// @throws NodeUnavailableException if the node is not back within `timeout`; the attempts go on in the background
+    /// @throws IllegalStateException if the program has closed the session
+    public Session successor(Duration timeout) {
+        return new Session(nodes.successor(SystemClock.nanosOf(timeout)));
+    }
+
+    /// Completes when the session has ended, for whatever reason.
+    ///
+    /// @throws IllegalStateException if the session is of a cluster: see [#on]
+    public CompletableFuture<Void> whenEnded() {
+        return nodes.only("whenEnded").whenEnded();
+    }
+
+    /// Whether the node tracks [writers][HeapWriter], gives empty chunks back and allows [sweeps][HeapSweep]. A 0.1.0 node does not.
+    ///
+    /// @throws IllegalStateException if the session is of a cluster: see [#on]
+    public boolean offersUpkeep() {
+        return nodes.only("offersUpkeep").offersUpkeep();
+    }
+
     /// Connects to a node whose address is given as text, as `10.0.0.1:7471` or `soft:10.0.0.1:7471`.
     public static Session connect(String node, SessionOptions options) {
         return connect(EndpointAddress.parse(node, options.device().provider()), options);
@@ -142,7 +169,7 @@ public final class Session implements AutoCloseable {
 
     /// As [#connect(RdmaDevice, EndpointAddress, SessionOptions)], with a chosen id.
     static Session connect(RdmaDevice device, EndpointAddress node, SessionOptions options, Supplier<UUID> ids) {
-        return new Session(SessionCore.connect(device, false, node, options, ids.get()), true);
+        return new Session(new Succession(device, false, () -> node, options, ids).first(), true);
     }
 
     /// Acquires a lease on whatever lies at the request's address now. For memory that others may free, use

@@ -7,6 +7,7 @@ import io.leasehold.lease.internal.client.control.Connector;
 import io.leasehold.lease.internal.client.control.ControlCall;
 import io.leasehold.lease.internal.client.control.ControlChannel;
 import io.leasehold.lease.internal.client.control.Departures;
+import io.leasehold.lease.internal.client.control.HeapNotices;
 import io.leasehold.lease.internal.client.control.SessionState;
 import io.leasehold.lease.internal.client.control.SessionState.End;
 import io.leasehold.lease.internal.client.control.SessionTimer;
@@ -22,6 +23,8 @@ import io.leasehold.lease.internal.protocol.ControlMessage.BeatReply;
 import io.leasehold.lease.internal.protocol.ControlMessage.Done;
 import io.leasehold.lease.internal.protocol.ControlMessage.Goodbye;
 import io.leasehold.lease.internal.protocol.ControlMessage.Hello;
+import io.leasehold.lease.internal.protocol.ControlMessage.Notices;
+import io.leasehold.lease.internal.protocol.ControlMessage.PollNotices;
 import io.leasehold.lease.internal.protocol.ControlMessage.Relinquish;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reply;
 import io.leasehold.lease.internal.protocol.ControlMessage.Request;
@@ -35,6 +38,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -54,6 +58,7 @@ final class SessionCore {
     private static final long CLOSE_POLL_NANOS = 200_000;
     private static final long CLOSE_RETRY_NANOS = 20_000_000;
 
+    private final Succession succession;
     private final UUID id;
     private final SessionOptions options;
     private final long timeoutNanos;
@@ -70,6 +75,8 @@ final class SessionCore {
     private final Renewals renewals = new Renewals(this);
     private final NodeNames names = new NodeNames(this);
     private final Departures departures;
+    private final HeapNotices notices;
+    private final CompletableFuture<Void> ended = new CompletableFuture<>();
     private final Recovery recovery;
     private final Reconnection reconnection;
     private final SessionActivity activity = new SessionActivity();
@@ -84,7 +91,9 @@ final class SessionCore {
     private @Nullable Lease wordRow;
     private final List<Future<?>> ticking = new ArrayList<>();
 
-    private SessionCore(RdmaDevice device, boolean ownsDevice, EndpointAddress node, SessionOptions options, UUID id) {
+    private SessionCore(Succession succession, RdmaDevice device, boolean ownsDevice, EndpointAddress node, SessionOptions options,
+            UUID id) {
+        this.succession = succession;
         this.id = id;
         this.options = options;
         timeoutNanos = SystemClock.nanosOf(options.requestTimeout());
@@ -99,6 +108,7 @@ final class SessionCore {
         batches = new BatchPool(connector, path, state, options.depth());
         leases = new LeaseTable(this);
         departures = new Departures(control, this::deadline);
+        notices = new HeapNotices(control, this::deadline);
         recovery = new Recovery(this, connector, control, path, state, options.spareQueuePairs() + 1, timeoutNanos);
         reconnection = new Reconnection(this, control, state, timeoutNanos);
         control.onEvents(reconnection::start,
@@ -107,8 +117,9 @@ final class SessionCore {
     }
 
     /// Connects a session; `id` must be unique and hard to guess.
-    static SessionCore connect(RdmaDevice device, boolean ownsDevice, EndpointAddress node, SessionOptions options, UUID id) {
-        SessionCore core = new SessionCore(device, ownsDevice, node, options, id);
+    static SessionCore connect(Succession succession, RdmaDevice device, boolean ownsDevice, EndpointAddress node, SessionOptions options,
+            UUID id) {
+        SessionCore core = new SessionCore(succession, device, ownsDevice, node, options, id);
         long start = SystemClock.NANOS.getAsLong();
         try {
             core.open(start + SystemClock.nanosOf(options.connectTimeout()));
@@ -157,12 +168,16 @@ final class SessionCore {
     private void learnClock(ControlCall call, Object reply) {
         if (reply instanceof BeatReply beat) {
             clock.exchange(call.sentNanos, beat.arrivedNanos(), beat.leftNanos(), call.receivedNanos);
+        } else if (reply instanceof Notices received) {
+            learnClock(call, received.beat());
+            notices.deliver(received);
         }
     }
 
     private void beat() {
         if (state.isOpen()) {
-            control.send("beat", new Beat(clock.localNanos()), deadline(), this::learnClock);
+            Beat beat = new Beat(clock.localNanos());
+            control.send("beat", offersUpkeep() ? new PollNotices(beat) : beat, deadline(), this::learnClock);
         }
     }
 
@@ -193,6 +208,7 @@ final class SessionCore {
                 leases.close(Loss.SESSION_LOST);
             } finally {
                 ending.decrementAndGet();
+                ended.complete(null);
             }
         });
     }
@@ -217,6 +233,7 @@ final class SessionCore {
         recovery.close();
         path.close();
         awaitFree(SystemClock.NANOS.getAsLong() + timeoutNanos / CLOSE_SHARE);
+        ended.complete(null);
     }
 
     /// Frees the memory as soon as nothing uses it; if that takes too long, because somebody is still at it, the timer goes on
@@ -348,6 +365,23 @@ final class SessionCore {
     /// Whether the node refuses requests that name an allocation which is gone.
     boolean checksIdentity() {
         return connector.isOffered(Feature.IDENTITY);
+    }
+
+    /// Whether the node registers writers and lets clients sweep its heaps.
+    boolean offersUpkeep() {
+        return connector.isOffered(Feature.UPKEEP);
+    }
+
+    Succession succession() {
+        return succession;
+    }
+
+    HeapNotices notices() {
+        return notices;
+    }
+
+    CompletableFuture<Void> whenEnded() {
+        return ended.copy();
     }
 
     /// The most leases that the node lets the session hold.

@@ -3,7 +3,7 @@ package io.leasehold.lease;
 import java.util.List;
 
 /// The nodes that a session is connected to.
-sealed interface SessionNodes extends AutoCloseable permits OneNode, ClusterNodes {
+sealed interface SessionNodes extends AutoCloseable permits OneNode, ClusterNodes, ClusterSuccessor {
     /// The part of the session at a node.
     ///
     /// @throws NodeUnavailableException if it cannot be reached
@@ -23,6 +23,9 @@ sealed interface SessionNodes extends AutoCloseable permits OneNode, ClusterNode
 
     /// The nodes that the session knows, whether connected or not, by number.
     List<Integer> numbers();
+
+    /// The same nodes, each with a session that is open; see [Session#successor].
+    SessionNodes successor(long timeoutNanos);
 
     @Override
     void close();

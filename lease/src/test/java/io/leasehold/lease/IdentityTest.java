@@ -161,9 +161,10 @@ final class IdentityTest {
 
     @Test
     void featuresAreABitSetWhoseUnknownBitsAreIgnored() {
-        assertThat(Feature.encodeAll()).containsExactly(1);
+        assertThat(Feature.encodeAll()).containsExactly(3);
         assertThat(Feature.decode(new byte[0])).isEmpty();
-        assertThat(Feature.decode(new byte[] {-2, -1})).isEmpty();
-        assertThat(Feature.decode(new byte[] {-1, -1})).containsExactly(Feature.IDENTITY);
+        assertThat(Feature.decode(new byte[] {0, -1})).isEmpty();
+        assertThat(Feature.decode(new byte[] {1, -1})).containsExactly(Feature.IDENTITY);
+        assertThat(Feature.decode(new byte[] {2, -1})).containsExactly(Feature.UPKEEP);
     }
 }

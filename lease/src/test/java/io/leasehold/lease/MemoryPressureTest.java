@@ -97,10 +97,10 @@ class MemoryPressureTest {
     }
 
     @Test
-    void aLittleIsNotWorthIt() {
+    void aFullNodeReusesEvenALittle() {
         Lease lease = leaseChunkOf(extents.getFirst());
         heap.retire(extents.subList(0, 1));
-        assertThatThrownBy(() -> heap.allocate(HeapKind.DATA, EXTENT_BYTES, EXTENT_BYTES)).isInstanceOf(CapacityException.class);
-        read(lease);
+        assertThat(heap.allocate(HeapKind.DATA, EXTENT_BYTES, EXTENT_BYTES)).isEqualTo(extents.getFirst());
+        assertThat(lease.isLive()).isFalse();
     }
 }

@@ -18,6 +18,7 @@ import io.leasehold.lease.internal.node.memory.NodeMemory;
 import io.leasehold.lease.internal.protocol.AccessBits;
 import io.leasehold.lease.internal.protocol.ControlMessage.Acquire;
 import io.leasehold.lease.internal.protocol.ControlMessage.Allocate;
+import io.leasehold.lease.internal.protocol.ControlMessage.AllocateAs;
 import io.leasehold.lease.internal.protocol.ControlMessage.AllocateExtent;
 import io.leasehold.lease.internal.protocol.ControlMessage.Allocated;
 import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeap;
@@ -38,6 +39,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.ReplaceNamed;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reply;
 import io.leasehold.lease.internal.protocol.ControlMessage.Request;
 import io.leasehold.lease.internal.protocol.ControlMessage.Retire;
+import io.leasehold.lease.internal.protocol.ControlMessage.RetireAs;
 import io.leasehold.lease.internal.protocol.RefusedException;
 import java.lang.System.Logger.Level;
 import java.util.ArrayDeque;
@@ -65,9 +67,6 @@ public final class MemoryDesk {
     /// Leases are not extended any more when a heap has to grow while more than such a part of the node's memory waits for them in it.
     /// Those that most of it waits for are enough: clients have to get others, and to look again at all that they remembered.
     private static final int TOLERATED_PART = 4;
-    /// Where there is nothing left to grow by, that happens for less, but not for a little: a node that is almost full for good must not do
-    /// it again and again.
-    private static final int NEEDED_PART = 32;
     /// How long a request waits for them to end; those of structures have terms of a second, of which they begin the next at half-time.
     private static final long EXPIRY_NANOS = TimeUnit.MILLISECONDS.toNanos(2500);
     /// The largest extent: what is kept about one of its size is small.
@@ -82,6 +81,9 @@ public final class MemoryDesk {
     private final long leaseBytesMax;
     private final Consumer<Allocation> evict;
     private final Consumer<Collection<Long>> letExpire;
+    private final Shortage shortage;
+    private final HeapUpkeep upkeep;
+    private final CatalogueEntries catalogue;
     private final Map<String, Allocation> named = new HashMap<>();
     private final Set<Long> namedIds = new HashSet<>();
     private final Map<String, NodeHeap> heapsByName = new HashMap<>();
@@ -104,6 +106,13 @@ public final class MemoryDesk {
         this.leaseBytesMax = leaseBytesMax;
         this.evict = evict;
         this.letExpire = letExpire;
+        shortage = new Shortage(heaps.values(), letExpire, clock);
+        upkeep = new HeapUpkeep(heaps, shortage, clock, memory.bytes());
+        catalogue = new CatalogueEntries(memory);
+    }
+
+    HeapUpkeep upkeep() {
+        return upkeep;
     }
 
     NodeMemory memory() {
@@ -135,10 +144,39 @@ public final class MemoryDesk {
                 space = spaceOf(session, acquire, offset, lengthBytes);
                 allowed = allocation.isPresent() ? acquire : permissions.narrowForOldReader(session, space.use().target(), acquire);
                 permissions.checkMayLease(session, space.use().target(), allowed);
+                if (allocation.isEmpty()) {
+                    addUnregistered(session, space.use().allocation(), false);
+                }
             }
             wanted.add(new LeaseDemand.Wanted(space, termsOf(allowed, space, offset, lengthBytes)));
         }
         return wanted;
+    }
+
+    /// Notes that a session uses a heap without a writer, if `allocation` is one.
+    private void addUnregistered(NodeSession session, long allocation, boolean writes) {
+        NodeHeap heap = heaps.get(allocation);
+        if (heap != null) {
+            heap.users().addUnregistered(session.id, writes);
+        }
+    }
+
+    /// Returns the allocation or retirement that a writer's request carries, and any other request as it is.
+    Request admit(NodeSession session, Request request) throws RefusedException {
+        switch (request) {
+            case AllocateAs(long writer, AllocateExtent allocate) -> {
+                upkeep.requireWriter(session, writer, allocate.heap());
+                return allocate;
+            }
+            case RetireAs(long writer, Retire retire) -> {
+                upkeep.requireWriter(session, writer, retire.heap());
+                return retire;
+            }
+            case AllocateExtent allocate -> addUnregistered(session, heap(session, allocate.heap()).id(), true);
+            case Retire retire -> addUnregistered(session, heap(session, retire.heap()).id(), true);
+            default -> { }
+        }
+        return request;
     }
 
     private void checkIdentity(long allocation, long offset) throws RefusedException {
@@ -238,6 +276,7 @@ public final class MemoryDesk {
     void freeAll(NodeSession session) {
         session.memory.values().forEach(this::free);
         session.memory.clear();
+        upkeep.sessionEnded(session);
     }
 
     // ---- named memory
@@ -247,7 +286,13 @@ public final class MemoryDesk {
         return new Identified(named.get(request.name()).use().allocation(), opened);
     }
 
-    Named openNamed(NodeSession session, OpenNamed request) throws RefusedException {
+    Reply openWithoutIdentity(NodeSession session, OpenNamed request) throws RefusedException {
+        Named opened = openNamed(session, request);
+        catalogue.openedWithoutIdentity(named.get(request.name()));
+        return opened;
+    }
+
+    private Named openNamed(NodeSession session, OpenNamed request) throws RefusedException {
         Allocation space = named.get(request.name());
         if (space != null) {
             permissions.checkMayOpen(session, AccessPolicy.Kind.NAMED, request.name());
@@ -333,6 +378,7 @@ public final class MemoryDesk {
     }
 
     private RefusedException outOfMemory(long bytes, long quarantinedBytes) {
+        shortage.refused();
         return new RefusedException(Reason.OUT_OF_MEMORY, bytes + " bytes were asked for; " + memory.freeBytes() + " are free, "
                 + memory.longestFreeBytes() + " in one piece, and " + quarantinedBytes
                 + " wait for leases to end; raise memoryBytes of the node's NodeOptions");
@@ -341,6 +387,7 @@ public final class MemoryDesk {
     private void release(Allocation space) {
         namedIds.remove(space.use().allocation());
         evict.accept(space);
+        catalogue.freed(space);
         free(space);
     }
 
@@ -420,11 +467,12 @@ public final class MemoryDesk {
         heaps.remove(heap.id());
         List.copyOf(heap.spaces()).forEach(evict);
         reclaimable.remove(heap);
+        upkeep.destroyed(heap);
         heap.destroy(this::free);
         return new Done();
     }
 
-    private NodeHeap heap(NodeSession session, long id) throws RefusedException {
+    NodeHeap heap(NodeSession session, long id) throws RefusedException {
         NodeHeap heap = heaps.get(id);
         if (heap == null) {
             throw new RefusedException(Reason.NO_SUCH_NAME, "there is no heap " + id + ", or it was destroyed");
@@ -436,8 +484,14 @@ public final class MemoryDesk {
     /// If a request has a heap grow of which much waits for leases to end, has those expire that exclude nobody, and whose holders can
     /// acquire others. They end at deadlines that their holders know, who may rely on them until then without using them.
     void makeRoom(NodeSession session, Request request) {
-        if (!(request instanceof AllocateExtent(long id, HeapKind kind, long minBytes, long preferredBytes)) || kind != HeapKind.DATA
-                || minBytes > memory.bytes()) {
+        if (lacks(request)) {
+            NodeHeap lacking = heapOf(request);
+            if (lacking != null) {
+                lacking.stopDraining(true);
+            }
+            shortage.lacks(lacking == null ? 0 : lacking.id());
+        }
+        if (!(request instanceof AllocateExtent(long id, HeapKind kind, long minBytes, long preferredBytes)) || minBytes > memory.bytes()) {
             return;
         }
         NodeHeap heap = heaps.get(id);
@@ -445,13 +499,37 @@ public final class MemoryDesk {
             return;
         }
         long tolerated = memory.bytes() / TOLERATED_PART;
-        Set<Long> leases = heap.lacks(kind, minBytes) ? heap.leasesWaitedFor(kind, memory.bytes() / NEEDED_PART, Long.MAX_VALUE)
+        Set<Long> leases = heap.lacks(kind, minBytes) ? heap.leasesWaitedFor(kind, minBytes, Long.MAX_VALUE)
                 : heap.leasesWaitedFor(kind, tolerated, tolerated * 3 / 4);
         if (!leases.isEmpty() && permissions.mayChange(session, heap.target())) {
             LOG.log(Level.DEBUG, "heap {0}: {1} bytes wait for leases, which are not extended any more", heap.name(),
                     heap.quarantinedBytes());
             letExpire.accept(leases);
         }
+    }
+
+    /// How much a request asks for; 0 if it needs no memory, or more than the node has.
+    private long bytesWanted(Request request) {
+        long bytes = switch (request) {
+            case Allocate allocate -> allocate.bytes();
+            case OpenNamed open -> open.create() && !named.containsKey(open.name()) ? open.bytes() : 0;
+            case Identify(OpenNamed open) -> bytesWanted(open);
+            case OpenHeap open -> open.create() && !heapsByName.containsKey(open.name()) ? open.rootBytes() : 0;
+            case AllocateExtent extent -> heaps.containsKey(extent.heap()) ? extent.minBytes() : 0;
+            default -> 0;
+        };
+        return bytes > memory.bytes() ? 0 : Math.max(0, bytes);
+    }
+
+    private boolean lacks(Request request) {
+        long bytes = bytesWanted(request);
+        return bytes > 0 && (request instanceof AllocateExtent extent ? heaps.get(extent.heap()).lacks(extent.kind(), bytes)
+                : NodeMemory.roundUp(bytes) > memory.longestFreeBytes());
+    }
+
+    /// Whether memory is about to become free: in `heap` by leases that end, or in the node by chunks that heaps give back.
+    private boolean expectsMore(@Nullable NodeHeap heap) {
+        return heap != null && heap.expectsMore() || memory.hasOffers() || shortage.expectsChunks() || upkeep.expectsMemory(heap);
     }
 
     // ---- work that can wait
@@ -462,13 +540,15 @@ public final class MemoryDesk {
     /// @param scrubbedBytes as of [NodeMemory#scrubHorizon]
     /// @param reclaimedBatches as of [NodeHeap#reclaimHorizon], if it is about a heap
     /// @param expiryNanos until when it waits for leases
-    record Horizon(long scrubbedBytes, long reclaimedBatches, long expiryNanos) {
+    /// @param expectsMore whether it waits for any
+    record Horizon(long scrubbedBytes, long reclaimedBatches, long expiryNanos, boolean expectsMore) {
     }
 
     /// How long a request that came now would wait at most.
     Horizon horizon(Request request) {
         NodeHeap heap = heapOf(request);
-        return new Horizon(memory.scrubHorizon(), heap == null ? 0 : heap.reclaimHorizon(), clock.getAsLong() + EXPIRY_NANOS);
+        return new Horizon(memory.scrubHorizon(), heap == null ? 0 : heap.reclaimHorizon(), clock.getAsLong() + EXPIRY_NANOS,
+                expectsMore(heap));
     }
 
     private @Nullable NodeHeap heapOf(Request request) {
@@ -480,31 +560,27 @@ public final class MemoryDesk {
         NodeHeap heap = heapOf(request);
         boolean isTidy = memory.scrubbedBytes() >= until.scrubbedBytes
                 && (heap == null || heap.reclaimedBatches() >= until.reclaimedBatches);
-        boolean expectsMore = heap != null && heap.expectsMore() && clock.getAsLong() - until.expiryNanos < 0;
-        return (!isTidy || expectsMore) && mustWait(request);
+        // A chunk that has come back for the request must still be zeroed.
+        boolean mayWait = clock.getAsLong() - until.expiryNanos < 0 && (until.expectsMore || expectsMore(heap));
+        return (!isTidy || mayWait) && mustWait(request);
     }
 
     /// Whether a request asks for memory that is free, but neither reclaimed nor zeroed yet, so that it is served after some steps of
     /// [#tidy]; or held up by leases that are about to end.
     boolean mustWait(Request request) {
-        return switch (request) {
-            case Allocate(long bytes) -> memory.mustWaitFor(bytes);
-            case OpenNamed open -> open.create() && !named.containsKey(open.name()) && memory.mustWaitFor(open.bytes());
-            case Identify(OpenNamed open) -> mustWait(open);
-            case OpenHeap open -> open.create() && !heapsByName.containsKey(open.name()) && memory.mustWaitFor(open.rootBytes());
-            case AllocateExtent(long id, HeapKind kind, long minBytes, long _) -> {
-                NodeHeap heap = heaps.get(id);
-                yield heap != null && minBytes <= memory.bytes()
-                        && (heap.mustWaitFor(kind, minBytes) || heap.lacks(kind, minBytes) && heap.expectsMore());
-            }
-            default -> false;
-        };
+        if (!lacks(request)) {
+            return false;
+        }
+        NodeHeap heap = heapOf(request);
+        return memory.mustWaitFor(bytesWanted(request)) || !reclaimable.isEmpty() || expectsMore(heap);
     }
 
     /// A lease has ended.
     void leaseEnded(NodeLease lease) {
         Allocation space = lease.space;
+        catalogue.leaseEnded(lease);
         if (space.leases().isEmpty() && condemned.remove(space)) {
+            catalogue.freed(space);
             memory.free(space);
         }
         @Nullable NodeHeap heap = space.use() instanceof Use.HeapChunk(NodeHeap of, HeapKind _) ? of : null;
@@ -517,9 +593,18 @@ public final class MemoryDesk {
     ///
     /// @return whether there is more
     boolean tidy() {
+        for (Allocation entry : catalogue.takeUnused()) {
+            named.remove(entry.use().target().name());
+            release(entry);
+        }
         NodeHeap first = reclaimable.peekFirst();
         if (first != null && !first.reclaim(RECLAIM_STEP)) {
             reclaimable.removeFirst();
+        }
+        for (Allocation chunk : memory.takeOffers()) {
+            if (chunk.use() instanceof Use.HeapChunk(NodeHeap heap, HeapKind _) && heap.giveUp(chunk)) {
+                release(chunk);
+            }
         }
         return memory.scrub(SCRUB_STEP_BYTES) || !reclaimable.isEmpty();
     }

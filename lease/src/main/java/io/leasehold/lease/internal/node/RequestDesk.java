@@ -11,24 +11,34 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Acquire;
 import io.leasehold.lease.internal.protocol.ControlMessage.AcquireAll;
 import io.leasehold.lease.internal.protocol.ControlMessage.AcquireIn;
 import io.leasehold.lease.internal.protocol.ControlMessage.Activate;
+import io.leasehold.lease.internal.protocol.ControlMessage.AddWriter;
 import io.leasehold.lease.internal.protocol.ControlMessage.Allocate;
+import io.leasehold.lease.internal.protocol.ControlMessage.AllocateAs;
 import io.leasehold.lease.internal.protocol.ControlMessage.AllocateExtent;
 import io.leasehold.lease.internal.protocol.ControlMessage.Beat;
 import io.leasehold.lease.internal.protocol.ControlMessage.BeatReply;
+import io.leasehold.lease.internal.protocol.ControlMessage.BeginSweep;
+import io.leasehold.lease.internal.protocol.ControlMessage.Count;
+import io.leasehold.lease.internal.protocol.ControlMessage.CountUnregistered;
 import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeap;
 import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeapById;
 import io.leasehold.lease.internal.protocol.ControlMessage.Done;
+import io.leasehold.lease.internal.protocol.ControlMessage.EndSweep;
 import io.leasehold.lease.internal.protocol.ControlMessage.Free;
 import io.leasehold.lease.internal.protocol.ControlMessage.FreeNamed;
 import io.leasehold.lease.internal.protocol.ControlMessage.Goodbye;
 import io.leasehold.lease.internal.protocol.ControlMessage.Hello;
 import io.leasehold.lease.internal.protocol.ControlMessage.Identify;
+import io.leasehold.lease.internal.protocol.ControlMessage.MarkLive;
 import io.leasehold.lease.internal.protocol.ControlMessage.MoreKeys;
 import io.leasehold.lease.internal.protocol.ControlMessage.OpenHeap;
 import io.leasehold.lease.internal.protocol.ControlMessage.OpenNamed;
+import io.leasehold.lease.internal.protocol.ControlMessage.PollNotices;
 import io.leasehold.lease.internal.protocol.ControlMessage.Range;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
+import io.leasehold.lease.internal.protocol.ControlMessage.RecallWriters;
 import io.leasehold.lease.internal.protocol.ControlMessage.Relinquish;
+import io.leasehold.lease.internal.protocol.ControlMessage.RemoveWriter;
 import io.leasehold.lease.internal.protocol.ControlMessage.RenameNamed;
 import io.leasehold.lease.internal.protocol.ControlMessage.ReplaceNamed;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reply;
@@ -36,6 +46,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Report;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reported;
 import io.leasehold.lease.internal.protocol.ControlMessage.Request;
 import io.leasehold.lease.internal.protocol.ControlMessage.Retire;
+import io.leasehold.lease.internal.protocol.ControlMessage.RetireAs;
 import io.leasehold.lease.internal.protocol.ControlMessage.Unprotect;
 import io.leasehold.lease.internal.protocol.RefusedException;
 import java.lang.System.Logger.Level;
@@ -101,6 +112,10 @@ final class RequestDesk {
                 connection.send(requestId, new BeatReply(clientNanos, arrivedNanos, clock.getAsLong()));
                 connection.flush();
             }
+            case PollNotices(Beat(long clientNanos)) -> {
+                connection.send(requestId, memory.upkeep().notices(session, new BeatReply(clientNanos, arrivedNanos, clock.getAsLong())));
+                connection.flush();
+            }
             case MoreKeys more -> connection.send(requestId, answer(session, more));
             default -> serveOnce(connection, session, requestId, request);
         }
@@ -135,13 +150,21 @@ final class RequestDesk {
                 sessions.end(session, "the session said goodbye");
             }
             default -> {
-                memory.makeRoom(session, request);
-                if (memory.mustWait(request)) {
-                    waiting.add(new Waiting(session, requestId, request, memory.horizon(request)));
-                } else {
-                    session.answer(requestId, answer(session, request));
+                try {
+                    serveOrQueue(session, requestId, memory.admit(session, request));
+                } catch (RefusedException e) {
+                    session.answer(requestId, e.reply());
                 }
             }
+        }
+    }
+
+    private void serveOrQueue(NodeSession session, long requestId, Request request) {
+        memory.makeRoom(session, request);
+        if (memory.mustWait(request)) {
+            waiting.add(new Waiting(session, requestId, request, memory.horizon(request)));
+        } else {
+            session.answer(requestId, answer(session, request));
         }
     }
 
@@ -208,7 +231,7 @@ final class RequestDesk {
                 case MoreKeys more -> sessions.moreKeys(session, more);
                 case Allocate allocate -> memory.allocate(session, allocate);
                 case Free free -> memory.free(session, free);
-                case OpenNamed open -> memory.openNamed(session, open);
+                case OpenNamed open -> memory.openWithoutIdentity(session, open);
                 case FreeNamed free -> memory.freeNamed(session, free);
                 case OpenHeap open -> memory.openHeap(session, open);
                 case AllocateExtent allocate -> memory.allocateExtent(session, allocate);
@@ -218,9 +241,17 @@ final class RequestDesk {
                 case Identify(OpenNamed open) -> memory.identify(session, open);
                 case ReplaceNamed replace -> memory.replaceNamed(session, replace);
                 case DestroyHeapById destroy -> memory.destroyHeap(session, destroy);
+                case AddWriter(long heap, long writer) -> memory.upkeep().addWriter(session, memory.heap(session, heap), writer);
+                case RemoveWriter remove -> memory.upkeep().removeWriter(session, remove);
+                case CountUnregistered(long heap) -> new Count(memory.heap(session, heap).users().unregisteredCount());
+                case BeginSweep(long heap, boolean compacts) -> memory.upkeep().beginSweep(session, memory.heap(session, heap), compacts);
+                case RecallWriters recall -> memory.upkeep().recall(session, memory.heap(session, recall.heap()), recall);
+                case MarkLive mark -> memory.upkeep().markLive(session, memory.heap(session, mark.heap()), mark);
+                case EndSweep end -> memory.upkeep().endSweep(session, memory.heap(session, end.heap()), end);
                 case Unprotect _ -> unprotect(session);
                 case Report _ -> new Reported(reports.report());
-                case Hello _, Beat _, Activate _, Acquire _, AcquireAll _, AcquireIn _, Relinquish _, Goodbye _ ->
+                case Hello _, Beat _, Activate _, Acquire _, AcquireAll _, AcquireIn _, Relinquish _, Goodbye _, PollNotices _,
+                        AllocateAs _, RetireAs _ ->
                     throw new IllegalArgumentException(request + " is not served here");
             };
         } catch (RefusedException e) {

@@ -8,14 +8,20 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Acquire;
 import io.leasehold.lease.internal.protocol.ControlMessage.AcquireAll;
 import io.leasehold.lease.internal.protocol.ControlMessage.AcquireIn;
 import io.leasehold.lease.internal.protocol.ControlMessage.Activate;
+import io.leasehold.lease.internal.protocol.ControlMessage.AddWriter;
 import io.leasehold.lease.internal.protocol.ControlMessage.Allocate;
+import io.leasehold.lease.internal.protocol.ControlMessage.AllocateAs;
 import io.leasehold.lease.internal.protocol.ControlMessage.AllocateExtent;
 import io.leasehold.lease.internal.protocol.ControlMessage.Allocated;
 import io.leasehold.lease.internal.protocol.ControlMessage.Beat;
 import io.leasehold.lease.internal.protocol.ControlMessage.BeatReply;
+import io.leasehold.lease.internal.protocol.ControlMessage.BeginSweep;
+import io.leasehold.lease.internal.protocol.ControlMessage.Count;
+import io.leasehold.lease.internal.protocol.ControlMessage.CountUnregistered;
 import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeap;
 import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeapById;
 import io.leasehold.lease.internal.protocol.ControlMessage.Done;
+import io.leasehold.lease.internal.protocol.ControlMessage.EndSweep;
 import io.leasehold.lease.internal.protocol.ControlMessage.Failed;
 import io.leasehold.lease.internal.protocol.ControlMessage.Free;
 import io.leasehold.lease.internal.protocol.ControlMessage.FreeNamed;
@@ -28,19 +34,27 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Identified;
 import io.leasehold.lease.internal.protocol.ControlMessage.Identify;
 import io.leasehold.lease.internal.protocol.ControlMessage.Keys;
 import io.leasehold.lease.internal.protocol.ControlMessage.LeaseKey;
+import io.leasehold.lease.internal.protocol.ControlMessage.MarkLive;
 import io.leasehold.lease.internal.protocol.ControlMessage.MoreKeys;
 import io.leasehold.lease.internal.protocol.ControlMessage.Named;
+import io.leasehold.lease.internal.protocol.ControlMessage.Notices;
 import io.leasehold.lease.internal.protocol.ControlMessage.OpenHeap;
 import io.leasehold.lease.internal.protocol.ControlMessage.OpenNamed;
 import io.leasehold.lease.internal.protocol.ControlMessage.OtherGrant;
+import io.leasehold.lease.internal.protocol.ControlMessage.PollNotices;
 import io.leasehold.lease.internal.protocol.ControlMessage.Range;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
+import io.leasehold.lease.internal.protocol.ControlMessage.RecallWriters;
 import io.leasehold.lease.internal.protocol.ControlMessage.Relinquish;
+import io.leasehold.lease.internal.protocol.ControlMessage.RemoveWriter;
 import io.leasehold.lease.internal.protocol.ControlMessage.RenameNamed;
 import io.leasehold.lease.internal.protocol.ControlMessage.ReplaceNamed;
 import io.leasehold.lease.internal.protocol.ControlMessage.Report;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reported;
 import io.leasehold.lease.internal.protocol.ControlMessage.Retire;
+import io.leasehold.lease.internal.protocol.ControlMessage.RetireAs;
+import io.leasehold.lease.internal.protocol.ControlMessage.SweepBegun;
+import io.leasehold.lease.internal.protocol.ControlMessage.SweepEnd;
 import io.leasehold.lease.internal.protocol.ControlMessage.Unprotect;
 import io.leasehold.lease.internal.protocol.ControlMessage.Unprotected;
 import io.leasehold.lease.internal.protocol.ControlMessage.Welcome;
@@ -78,9 +92,9 @@ import java.util.UUID;
 /// | 11 | OpenHeap | 139 | Reported |
 /// | 12 | AllocateExtent | 140 | GrantedAll |
 /// | 13 | Retire | 141 | Identified |
-/// | 14 | DestroyHeap | | |
-/// | 15 | Unprotect | | |
-/// | 16 | Goodbye | | |
+/// | 14 | DestroyHeap | 142 | Notices |
+/// | 15 | Unprotect | 143 | SweepBegun |
+/// | 16 | Goodbye | 144 | Count |
 /// | 17 | RenameNamed | | |
 /// | 18 | Report | | |
 /// | 19 | AcquireAll | | |
@@ -88,6 +102,16 @@ import java.util.UUID;
 /// | 21 | Identify | | |
 /// | 22 | ReplaceNamed | | |
 /// | 23 | DestroyHeapById | | |
+/// | 24 | PollNotices | | |
+/// | 25 | AddWriter | | |
+/// | 26 | RemoveWriter | | |
+/// | 27 | AllocateAs | | |
+/// | 28 | RetireAs | | |
+/// | 29 | CountUnregistered | | |
+/// | 30 | BeginSweep | | |
+/// | 31 | RecallWriters | | |
+/// | 32 | MarkLive | | |
+/// | 33 | EndSweep | | |
 ///
 /// A node drops the connection at an unknown opcode, so a client sends requests from 20 on only if the node offers their [Feature].
 public final class ControlCodec {
@@ -108,6 +132,8 @@ public final class ControlCodec {
     public static final int LEASES_MAX = 500;
     /// Most ranges in one [Retire].
     public static final int RANGES_MAX = 250;
+    /// Most writers, and most heaps, in one [Notices].
+    public static final int NOTICES_MAX = 128;
     /// Longest name or principal, in bytes of UTF-8.
     static final int NAME_BYTES_MAX = 255;
     /// How the names of a cluster's catalogue entries begin. A node guards them as it guards heaps.
@@ -199,6 +225,16 @@ public final class ControlCodec {
             case Identify _ -> Opcode.IDENTIFY;
             case ReplaceNamed _ -> Opcode.REPLACE_NAMED;
             case DestroyHeapById _ -> Opcode.DESTROY_HEAP_BY_ID;
+            case PollNotices _ -> Opcode.POLL_NOTICES;
+            case AddWriter _ -> Opcode.ADD_WRITER;
+            case RemoveWriter _ -> Opcode.REMOVE_WRITER;
+            case AllocateAs _ -> Opcode.ALLOCATE_AS;
+            case RetireAs _ -> Opcode.RETIRE_AS;
+            case CountUnregistered _ -> Opcode.COUNT_UNREGISTERED;
+            case BeginSweep _ -> Opcode.BEGIN_SWEEP;
+            case RecallWriters _ -> Opcode.RECALL_WRITERS;
+            case MarkLive _ -> Opcode.MARK_LIVE;
+            case EndSweep _ -> Opcode.END_SWEEP;
             case Welcome _ -> Opcode.WELCOME;
             case Keys _ -> Opcode.KEYS;
             case Granted _ -> Opcode.GRANTED;
@@ -212,6 +248,9 @@ public final class ControlCodec {
             case Reported _ -> Opcode.REPORTED;
             case GrantedAll _ -> Opcode.GRANTED_ALL;
             case Identified _ -> Opcode.IDENTIFIED;
+            case Notices _ -> Opcode.NOTICES;
+            case SweepBegun _ -> Opcode.SWEEP_BEGUN;
+            case Count _ -> Opcode.COUNT;
         };
     }
 
@@ -226,10 +265,7 @@ public final class ControlCodec {
                 writeAcquire(first, writer);
                 writeRanges(others, GRANTS_MAX - 1, writer);
             }
-            case Relinquish(List<Long> leases) -> {
-                writer.count(leases.size(), LEASES_MAX, "leases");
-                leases.forEach(writer::u64);
-            }
+            case Relinquish(List<Long> leases) -> writeIds(leases, LEASES_MAX, "leases", writer);
             case Beat(long clientNanos) -> writer.u64(clientNanos);
             case Allocate(long bytes) -> writer.u64(bytes);
             case Free(long offset) -> writer.u64(offset);
@@ -254,6 +290,16 @@ public final class ControlCodec {
                 writer.u64(lease);
             }
             case DestroyHeapById(long heap) -> writer.u64(heap);
+            case PollNotices(Beat beat) -> writeRequest(beat, writer);
+            case AddWriter(long heap, long number) -> writer.u64(heap).u64(number);
+            case RemoveWriter(long number, boolean isClean) -> writer.u64(number).bool(isClean);
+            case AllocateAs(long number, AllocateExtent allocate) -> writeRequest(allocate, writer.u64(number));
+            case RetireAs(long number, Retire retire) -> writeRequest(retire, writer.u64(number));
+            case CountUnregistered(long heap) -> writer.u64(heap);
+            case BeginSweep(long heap, boolean compacts) -> writer.u64(heap).bool(compacts);
+            case RecallWriters(long heap, long sweep, boolean isNew) -> writer.u64(heap).u64(sweep).bool(isNew);
+            case MarkLive(long heap, long sweep, List<Range> ranges) -> writeRanges(ranges, RANGES_MAX, writer.u64(heap).u64(sweep));
+            case EndSweep(long heap, long sweep, SweepEnd end) -> writer.u64(heap).u64(sweep).u8(WireCode.of(end));
         }
     }
 
@@ -268,6 +314,11 @@ public final class ControlCodec {
         for (Range range : ranges) {
             writer.u64(range.offset()).u64(range.lengthBytes());
         }
+    }
+
+    private static void writeIds(List<Long> ids, int max, String what, MessageWriter writer) {
+        writer.count(ids.size(), max, what);
+        ids.forEach(writer::u64);
     }
 
     private static void writeGranted(Granted granted, MessageWriter writer) {
@@ -304,6 +355,14 @@ public final class ControlCodec {
             case Failed(Reason reason, String detail) -> writer.u8(WireCode.of(reason)).text(detail, DETAIL_BYTES_MAX);
             case Reported(NodeReport report) -> writeReport(report, writer);
             case Identified(long allocation, Named named) -> writeReply(named, writer.u64(allocation));
+            case Notices(BeatReply beat, List<Long> recalled, List<Long> heaps) -> {
+                writeReply(beat, writer);
+                writeIds(recalled, NOTICES_MAX, "writers", writer);
+                writeIds(heaps, NOTICES_MAX, "heaps", writer);
+            }
+            case SweepBegun(long sweep, boolean hasGarbage, List<Range> sparse) ->
+                    writeRanges(sparse, RANGES_MAX, writer.u64(sweep).bool(hasGarbage));
+            case Count(int count) -> writer.u32(count);
         }
     }
 
@@ -335,14 +394,7 @@ public final class ControlCodec {
             case Opcode.MORE_KEYS -> new MoreKeys(in.u32(), in.u32());
             case Opcode.ACQUIRE -> readAcquire(in);
             case Opcode.ACQUIRE_ALL -> new AcquireAll(readAcquire(in), readRanges(GRANTS_MAX - 1, in));
-            case Opcode.RELINQUISH -> {
-                int count = in.count(LEASES_MAX, "leases");
-                List<Long> leases = new ArrayList<>(count);
-                for (int i = 0; i < count; i++) {
-                    leases.add(in.u64());
-                }
-                yield new Relinquish(leases);
-            }
+            case Opcode.RELINQUISH -> new Relinquish(readIds(LEASES_MAX, "leases", in));
             case Opcode.BEAT -> new Beat(in.u64());
             case Opcode.ALLOCATE -> new Allocate(in.u64());
             case Opcode.FREE -> new Free(in.u64());
@@ -360,6 +412,16 @@ public final class ControlCodec {
             case Opcode.IDENTIFY -> new Identify((OpenNamed) readRequest(Opcode.OPEN_NAMED, in));
             case Opcode.REPLACE_NAMED -> new ReplaceNamed((RenameNamed) readRequest(Opcode.RENAME_NAMED, in), in.u64());
             case Opcode.DESTROY_HEAP_BY_ID -> new DestroyHeapById(in.u64());
+            case Opcode.POLL_NOTICES -> new PollNotices(new Beat(in.u64()));
+            case Opcode.ADD_WRITER -> new AddWriter(in.u64(), in.u64());
+            case Opcode.REMOVE_WRITER -> new RemoveWriter(in.u64(), in.bool());
+            case Opcode.ALLOCATE_AS -> new AllocateAs(in.u64(), (AllocateExtent) readRequest(Opcode.ALLOCATE_EXTENT, in));
+            case Opcode.RETIRE_AS -> new RetireAs(in.u64(), (Retire) readRequest(Opcode.RETIRE, in));
+            case Opcode.COUNT_UNREGISTERED -> new CountUnregistered(in.u64());
+            case Opcode.BEGIN_SWEEP -> new BeginSweep(in.u64(), in.bool());
+            case Opcode.RECALL_WRITERS -> new RecallWriters(in.u64(), in.u64(), in.bool());
+            case Opcode.MARK_LIVE -> new MarkLive(in.u64(), in.u64(), readRanges(RANGES_MAX, in));
+            case Opcode.END_SWEEP -> new EndSweep(in.u64(), in.u64(), in.oneOf(SweepEnd.values(), WireCode::of));
             default -> throw new MalformedMessageException("unknown opcode " + opcode);
         };
     }
@@ -376,6 +438,15 @@ public final class ControlCodec {
             ranges.add(new Range(in.u64(), in.u64()));
         }
         return ranges;
+    }
+
+    private static List<Long> readIds(int max, String what, MessageReader in) throws MalformedMessageException {
+        int count = in.count(max, what);
+        List<Long> ids = new ArrayList<>(count);
+        for (int i = 0; i < count; i++) {
+            ids.add(in.u64());
+        }
+        return ids;
     }
 
     private static Granted readGranted(MessageReader in) throws MalformedMessageException {
@@ -418,6 +489,10 @@ public final class ControlCodec {
             case Opcode.FAILED -> new Failed(in.oneOf(Reason.values(), WireCode::of), in.text(DETAIL_BYTES_MAX));
             case Opcode.REPORTED -> new Reported(readReport(in));
             case Opcode.IDENTIFIED -> new Identified(in.u64(), (Named) readReply(Opcode.NAMED, in));
+            case Opcode.NOTICES -> new Notices((BeatReply) readReply(Opcode.BEAT_REPLY, in), readIds(NOTICES_MAX, "writers", in),
+                    readIds(NOTICES_MAX, "heaps", in));
+            case Opcode.SWEEP_BEGUN -> new SweepBegun(in.u64(), in.bool(), readRanges(RANGES_MAX, in));
+            case Opcode.COUNT -> new Count(in.u32());
             default -> throw new MalformedMessageException("unknown opcode " + opcode);
         };
     }
@@ -447,6 +522,16 @@ public final class ControlCodec {
         static final int IDENTIFY = 21;
         static final int REPLACE_NAMED = 22;
         static final int DESTROY_HEAP_BY_ID = 23;
+        static final int POLL_NOTICES = 24;
+        static final int ADD_WRITER = 25;
+        static final int REMOVE_WRITER = 26;
+        static final int ALLOCATE_AS = 27;
+        static final int RETIRE_AS = 28;
+        static final int COUNT_UNREGISTERED = 29;
+        static final int BEGIN_SWEEP = 30;
+        static final int RECALL_WRITERS = 31;
+        static final int MARK_LIVE = 32;
+        static final int END_SWEEP = 33;
 
         static final int FIRST_REPLY = 128;
         static final int WELCOME = 129;
@@ -462,6 +547,9 @@ public final class ControlCodec {
         static final int REPORTED = 139;
         static final int GRANTED_ALL = 140;
         static final int IDENTIFIED = 141;
+        static final int NOTICES = 142;
+        static final int SWEEP_BEGUN = 143;
+        static final int COUNT = 144;
 
         private Opcode() {
         }

@@ -173,6 +173,74 @@ public sealed interface ControlMessage {
     record DestroyHeapById(long heap) implements Request {
     }
 
+    /// As `beat`, and asks for [Notices]. This and the following requests up to [EndSweep] need [Feature#UPKEEP].
+    record PollNotices(Beat beat) implements Request {
+    }
+
+    /// Response to [PollNotices]. The node repeats a notice for as long as it applies.
+    ///
+    /// @param recalled the session's writers that a sweep waits for
+    /// @param heaps those that need a sweep
+    record Notices(BeatReply beat, List<Long> recalled, List<Long> heaps) implements Reply {
+    }
+
+    /// Registers a writer of `heap` under a number that the session uses once. Repeating it changes nothing.
+    record AddWriter(long heap, long writer) implements Request {
+    }
+
+    /// Ends a registration. Unless the writer `isClean`, the heap needs a sweep.
+    record RemoveWriter(long writer, boolean isClean) implements Request {
+    }
+
+    /// As `allocate`, provided that `writer` is registered for that heap.
+    record AllocateAs(long writer, AllocateExtent allocate) implements Request {
+    }
+
+    /// As `retire`, provided that `writer` is registered for that heap.
+    record RetireAs(long writer, Retire retire) implements Request {
+    }
+
+    /// Asks whether a session uses `heap` as a 0.1.0 client does. The response is a [Count] of such sessions.
+    record CountUnregistered(long heap) implements Request {
+    }
+
+    /// Gives the session the role of the heap's sweeper, and makes all that is allocated now suspect of being garbage.
+    record BeginSweep(long heap, boolean compacts) implements Request {
+    }
+
+    /// Response to [BeginSweep].
+    ///
+    /// @param hasGarbage whether a writer has ended without giving everything back
+    /// @param sparse the chunks to move blocks out of
+    record SweepBegun(long sweep, boolean hasGarbage, List<Range> sparse) implements Reply {
+    }
+
+    /// With `isNew`, recalls the writers that are registered now. The response is a [Count] of the recalled ones that remain.
+    record RecallWriters(long heap, long sweep, boolean isNew) implements Request {
+    }
+
+    /// A number that a request has asked for.
+    record Count(int count) implements Reply {
+    }
+
+    /// Clears ranges of suspicion.
+    record MarkLive(long heap, long sweep, List<Range> ranges) implements Request {
+    }
+
+    /// Gives the role up.
+    record EndSweep(long heap, long sweep, SweepEnd end) implements Request {
+    }
+
+    /// How a sweep ends.
+    enum SweepEnd {
+        /// The sweeper has marked all that lives, so the node retires what is still suspect.
+        COMPLETE,
+        /// The sweeper found nothing to do.
+        NEEDLESS,
+        /// The heap still needs a sweep.
+        FAILED
+    }
+
     /// Asks for one key to all memory; see `NodeOptions.unprotected()`.
     record Unprotect() implements Request {
     }

@@ -10,7 +10,9 @@ import java.util.Set;
 /// That costs no round trip. A node without features sends no bytes, and a client ignores the bits that it does not know.
 public enum Feature {
     /// Requests can name the allocation that they mean, and the node refuses a mismatch.
-    IDENTITY(0);
+    IDENTITY(0),
+    /// The node tracks the writers of each heap, and lets a client sweep and compact it.
+    UPKEEP(1);
 
     private final int bit;
 

@@ -26,6 +26,14 @@ final class WireCode {
         };
     }
 
+    static int of(ControlMessage.SweepEnd end) {
+        return switch (end) {
+            case COMPLETE -> 0;
+            case NEEDLESS -> 1;
+            case FAILED -> 2;
+        };
+    }
+
     static int of(HeapKind kind) {
         return switch (kind) {
             case INDEX -> 0;

@@ -11,14 +11,20 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Acquire;
 import io.leasehold.lease.internal.protocol.ControlMessage.AcquireAll;
 import io.leasehold.lease.internal.protocol.ControlMessage.AcquireIn;
 import io.leasehold.lease.internal.protocol.ControlMessage.Activate;
+import io.leasehold.lease.internal.protocol.ControlMessage.AddWriter;
 import io.leasehold.lease.internal.protocol.ControlMessage.Allocate;
+import io.leasehold.lease.internal.protocol.ControlMessage.AllocateAs;
 import io.leasehold.lease.internal.protocol.ControlMessage.AllocateExtent;
 import io.leasehold.lease.internal.protocol.ControlMessage.Allocated;
 import io.leasehold.lease.internal.protocol.ControlMessage.Beat;
 import io.leasehold.lease.internal.protocol.ControlMessage.BeatReply;
+import io.leasehold.lease.internal.protocol.ControlMessage.BeginSweep;
+import io.leasehold.lease.internal.protocol.ControlMessage.Count;
+import io.leasehold.lease.internal.protocol.ControlMessage.CountUnregistered;
 import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeap;
 import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeapById;
 import io.leasehold.lease.internal.protocol.ControlMessage.Done;
+import io.leasehold.lease.internal.protocol.ControlMessage.EndSweep;
 import io.leasehold.lease.internal.protocol.ControlMessage.Failed;
 import io.leasehold.lease.internal.protocol.ControlMessage.Free;
 import io.leasehold.lease.internal.protocol.ControlMessage.FreeNamed;
@@ -31,19 +37,27 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Identified;
 import io.leasehold.lease.internal.protocol.ControlMessage.Identify;
 import io.leasehold.lease.internal.protocol.ControlMessage.Keys;
 import io.leasehold.lease.internal.protocol.ControlMessage.LeaseKey;
+import io.leasehold.lease.internal.protocol.ControlMessage.MarkLive;
 import io.leasehold.lease.internal.protocol.ControlMessage.MoreKeys;
 import io.leasehold.lease.internal.protocol.ControlMessage.Named;
+import io.leasehold.lease.internal.protocol.ControlMessage.Notices;
 import io.leasehold.lease.internal.protocol.ControlMessage.OpenHeap;
 import io.leasehold.lease.internal.protocol.ControlMessage.OpenNamed;
 import io.leasehold.lease.internal.protocol.ControlMessage.OtherGrant;
+import io.leasehold.lease.internal.protocol.ControlMessage.PollNotices;
 import io.leasehold.lease.internal.protocol.ControlMessage.Range;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
+import io.leasehold.lease.internal.protocol.ControlMessage.RecallWriters;
 import io.leasehold.lease.internal.protocol.ControlMessage.Relinquish;
+import io.leasehold.lease.internal.protocol.ControlMessage.RemoveWriter;
 import io.leasehold.lease.internal.protocol.ControlMessage.RenameNamed;
 import io.leasehold.lease.internal.protocol.ControlMessage.ReplaceNamed;
 import io.leasehold.lease.internal.protocol.ControlMessage.Report;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reported;
 import io.leasehold.lease.internal.protocol.ControlMessage.Retire;
+import io.leasehold.lease.internal.protocol.ControlMessage.RetireAs;
+import io.leasehold.lease.internal.protocol.ControlMessage.SweepBegun;
+import io.leasehold.lease.internal.protocol.ControlMessage.SweepEnd;
 import io.leasehold.lease.internal.protocol.ControlMessage.Unprotect;
 import io.leasehold.lease.internal.protocol.ControlMessage.Unprotected;
 import io.leasehold.lease.internal.protocol.ControlMessage.Welcome;
@@ -160,6 +174,31 @@ final class RecordedControlProtocolTest {
         assertRecorded(new DestroyHeapById(1), "044c17001800000008070605040302010100000000000000");
         assertRecorded(new Identified(1, new Named(2, 3, true)),
                 "044c8d0029000000080706050403020101000000000000000200000000000000030000000000000001");
+    }
+
+    /// These are newer than the release.
+    @Test
+    void theMessagesOfUpkeepKeepTheirBytes() throws MalformedMessageException {
+        assertRecorded(new PollNotices(new Beat(1)), "044c18001800000008070605040302010100000000000000");
+        assertRecorded(new AddWriter(1, 2), "044c190020000000080706050403020101000000000000000200000000000000");
+        assertRecorded(new RemoveWriter(1, true), "044c1a00190000000807060504030201010000000000000001");
+        assertRecorded(new AllocateAs(1, new AllocateExtent(2, HeapKind.INDEX, 3, 4)),
+                "044c1b00310000000807060504030201010000000000000002000000000000000003000000000000000400000000000000");
+        assertRecorded(new RetireAs(1, new Retire(2, List.of(new Range(3, 4)))),
+                "044c1c0032000000080706050403020101000000000000000200000000000000010003000000000000000400000000000000");
+        assertRecorded(new CountUnregistered(1), "044c1d001800000008070605040302010100000000000000");
+        assertRecorded(new BeginSweep(1, true), "044c1e00190000000807060504030201010000000000000001");
+        assertRecorded(new RecallWriters(1, 2, true), "044c1f002100000008070605040302010100000000000000020000000000000001");
+        assertRecorded(new MarkLive(1, 2, List.of(new Range(3, 4))),
+                "044c200032000000080706050403020101000000000000000200000000000000010003000000000000000400000000000000");
+        assertRecorded(new EndSweep(1, 2, SweepEnd.COMPLETE), "044c21002100000008070605040302010100000000000000020000000000000000");
+        assertRecorded(new EndSweep(1, 2, SweepEnd.NEEDLESS), "044c21002100000008070605040302010100000000000000020000000000000001");
+        assertRecorded(new EndSweep(1, 2, SweepEnd.FAILED), "044c21002100000008070605040302010100000000000000020000000000000002");
+        assertRecorded(new Notices(new BeatReply(1, 2, 3), List.of(4L), List.of(5L)),
+                "044c8e003c00000008070605040302010100000000000000020000000000000003000000000000000100040000000000000001000500000000000000");
+        assertRecorded(new SweepBegun(1, true, List.of(new Range(2, 3))),
+                "044c8f002b0000000807060504030201010000000000000001010002000000000000000300000000000000");
+        assertRecorded(new Count(1), "044c900014000000080706050403020101000000");
     }
 
     @Test

@@ -4,6 +4,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Acquire;
 import io.leasehold.lease.internal.protocol.ControlMessage.AcquireAll;
 import io.leasehold.lease.internal.protocol.ControlMessage.AcquireIn;
 import io.leasehold.lease.internal.protocol.ControlMessage.Allocate;
+import io.leasehold.lease.internal.protocol.ControlMessage.AllocateAs;
 import io.leasehold.lease.internal.protocol.ControlMessage.AllocateExtent;
 import io.leasehold.lease.internal.protocol.ControlMessage.Beat;
 import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeap;
@@ -14,12 +15,14 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Hello;
 import io.leasehold.lease.internal.protocol.ControlMessage.Identify;
 import io.leasehold.lease.internal.protocol.ControlMessage.OpenHeap;
 import io.leasehold.lease.internal.protocol.ControlMessage.OpenNamed;
+import io.leasehold.lease.internal.protocol.ControlMessage.PollNotices;
 import io.leasehold.lease.internal.protocol.ControlMessage.Range;
 import io.leasehold.lease.internal.protocol.ControlMessage.RenameNamed;
 import io.leasehold.lease.internal.protocol.ControlMessage.ReplaceNamed;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reply;
 import io.leasehold.lease.internal.protocol.ControlMessage.Request;
 import io.leasehold.lease.internal.protocol.ControlMessage.Retire;
+import io.leasehold.lease.internal.protocol.ControlMessage.RetireAs;
 import io.leasehold.lease.internal.time.SystemClock;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;
@@ -75,7 +78,7 @@ public final class ControlCall {
 
     /// Whether its answer tells of the node's clock.
     boolean exchangesClocks() {
-        return request instanceof Beat || request instanceof Hello;
+        return request instanceof Beat || request instanceof PollNotices || request instanceof Hello;
     }
 
     /// Whether the node may hold the reply back for long: such requests may not take all places.
@@ -120,7 +123,7 @@ public final class ControlCall {
     boolean isInDoubt() {
         return sent && switch (request) {
             case Allocate _, AllocateExtent _, Free _, FreeNamed _, RenameNamed _, Retire _, DestroyHeap _ -> true;
-            case ReplaceNamed _, DestroyHeapById _ -> true;
+            case ReplaceNamed _, DestroyHeapById _, AllocateAs _, RetireAs _ -> true;
             case Identify(OpenNamed open) -> open.create();
             case OpenNamed open -> open.create();
             case OpenHeap open -> open.create();

@@ -73,6 +73,11 @@ public final class ControlChannel {
         onUnwanted = unwanted;
     }
 
+    /// For a channel that rejoins the session of another one: the node would take a used id for a repeated request.
+    void skipUsedRequestIds() {
+        places.skipUsedIds();
+    }
+
     /// Connects a queue pair and introduces the session through it; others use it after [#resume].
     ///
     /// @throws io.leasehold.rdma.RdmaException if there is no connection by `deadlineNanos`

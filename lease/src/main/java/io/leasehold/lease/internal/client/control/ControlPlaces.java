@@ -32,6 +32,11 @@ public final class ControlPlaces {
     private int patientPlaces;
     private long requests;
 
+    /// Continues beyond any number that another channel can have reached.
+    void skipUsedIds() {
+        requests = 1L << (Long.SIZE - PLACE_BITS - 2);
+    }
+
     /// Adds a call behind those that wait.
     void add(ControlCall call) {
         (call.isPatient() ? patient : impatient).add(call);

@@ -1,7 +1,10 @@
 package io.leasehold.lease.internal.client.control;
 
+import io.leasehold.lease.internal.protocol.ControlMessage.AllocateAs;
 import io.leasehold.lease.internal.protocol.ControlMessage.AllocateExtent;
 import io.leasehold.lease.internal.protocol.ControlMessage.Allocated;
+import io.leasehold.lease.internal.protocol.ControlMessage.BeginSweep;
+import io.leasehold.lease.internal.protocol.ControlMessage.EndSweep;
 import io.leasehold.lease.internal.protocol.ControlMessage.Free;
 import io.leasehold.lease.internal.protocol.ControlMessage.Granted;
 import io.leasehold.lease.internal.protocol.ControlMessage.GrantedAll;
@@ -10,6 +13,9 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Relinquish;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reply;
 import io.leasehold.lease.internal.protocol.ControlMessage.Request;
 import io.leasehold.lease.internal.protocol.ControlMessage.Retire;
+import io.leasehold.lease.internal.protocol.ControlMessage.RetireAs;
+import io.leasehold.lease.internal.protocol.ControlMessage.SweepBegun;
+import io.leasehold.lease.internal.protocol.ControlMessage.SweepEnd;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongSupplier;
@@ -53,10 +59,16 @@ public final class Departures {
         } else if (reply instanceof GrantedAll all) {
             add(all.first().lease());
             all.others().forEach(other -> add(other.lease()));
+        } else if (reply instanceof SweepBegun begun && request instanceof BeginSweep begin) {
+            control.send("end of a sweep that began too late", new EndSweep(begin.heap(), begun.sweep(), SweepEnd.FAILED),
+                    deadline.getAsLong(), (_, _) -> { });
         } else if (reply instanceof Allocated space) {
-            Request back = request instanceof AllocateExtent extent
-                    ? new Retire(extent.heap(), List.of(new Range(space.offset(), space.lengthBytes())))
-                    : new Free(space.offset());
+            List<Range> range = List.of(new Range(space.offset(), space.lengthBytes()));
+            Request back = switch (request) {
+                case AllocateExtent extent -> new Retire(extent.heap(), range);
+                case AllocateAs(long writer, AllocateExtent extent) -> new RetireAs(writer, new Retire(extent.heap(), range));
+                default -> new Free(space.offset());
+            };
             control.send("return of memory that came too late", back, deadline.getAsLong(), (_, _) -> { });
         }
     }

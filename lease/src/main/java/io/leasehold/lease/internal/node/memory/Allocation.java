@@ -92,7 +92,7 @@ public final class Allocation {
     }
 
     /// Whether leases live here that will not be extended any more.
-    boolean hasFinalLeases() {
+    public boolean hasFinalLeases() {
         return finalLeases > 0;
     }
 

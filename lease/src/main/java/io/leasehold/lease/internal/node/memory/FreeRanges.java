@@ -1,6 +1,7 @@
 package io.leasehold.lease.internal.node.memory;
 
 import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -70,6 +71,13 @@ public final class FreeRanges {
             insert(new Span(span.offset + lengthBytes, span.lengthBytes - lengthBytes));
         }
         return span.offset;
+    }
+
+    /// Takes out the ranges that begin in `[start, end)`.
+    List<Span> takeAll(long start, long end) {
+        List<Span> taken = List.copyOf(byOffset.subMap(start, end).values());
+        taken.forEach(this::remove);
+        return taken;
     }
 
     private void insert(Span span) {

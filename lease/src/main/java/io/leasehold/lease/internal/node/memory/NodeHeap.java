@@ -7,16 +7,15 @@ import io.leasehold.lease.internal.node.memory.FreeRanges.Span;
 import io.leasehold.lease.internal.protocol.ControlMessage.Range;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.BitSet;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.EnumMap;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -24,12 +23,16 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Each granule of a chunk is free, allocated or in quarantine; only allocated ones can be retired, and whoever retires a range
 /// need not be who allocated it. A range leaves quarantine when every lease that can see it and was granted before it was retired
-/// has ended; [#reclaim] then makes it free, in small steps. For one thread.
+/// has ended; [#reclaim] then makes it free, in small steps. If its [HeapUsers] allow it, the heap gives the node each chunk back that
+/// is all free and has no lease. For one thread.
 public final class NodeHeap {
     /// The size of a heap's first chunk; later ones are as large as the heap was, rounded down to a power of two.
-    public static final long CHUNK_BYTES_MIN = 256 << 10;
+    public static final long CHUNK_BYTES_MIN = 4 << 10;
     /// Chunks are larger only if an extent needs it.
     static final long CHUNK_BYTES_MAX = 16 << 20;
+    /// One live block keeps its whole chunk, so a chunk of a small node is at most such a part of it, though no less than the bytes below.
+    private static final int CHUNKS_PER_NODE = 64;
+    private static final long SMALL_NODE_CHUNK_BYTES = 256 << 10;
 
     // So many are reclaimed at most before an allocation: not to hold up whoever else waits.
     private static final int RECLAIM_MAX = 1024;
@@ -38,42 +41,30 @@ public final class NodeHeap {
     private final long id;
     private final String name;
     private final NodeMemory memory;
-    private final Map<Long, Chunk> chunks = new HashMap<>();
+    private final long chunkBytesMax;
+    private final HeapUsers users = new HeapUsers();
+    private final TreeMap<Long, HeapChunk> chunks = new TreeMap<>();
     private final Map<HeapKind, FreeRanges> free = new EnumMap<>(HeapKind.class);
+    /// What is free in draining chunks.
+    private final FreeRanges withheld = new FreeRanges(chunks::containsKey);
+    /// Of the chunks that are not draining.
     private final Map<HeapKind, Long> chunkBytes = new EnumMap<>(HeapKind.class);
     private final ArrayDeque<Released> released = new ArrayDeque<>();
     // The root, then the chunks in the order they were made.
     private final List<Allocation> spaces = new ArrayList<>();
     /// That of the last range, and mostly of the next.
-    private @Nullable Chunk lastChunk;
+    private @Nullable HeapChunk lastChunk;
     private long quarantinedBytes;
     private long reclaimedBatches;
 
-    private record Chunk(Allocation space, HeapKind kind, BitSet allocated, Quarantine quarantine) {
-        int granule(long offset) {
-            return (int) ((offset - space.offset()) / GRANULE);
-        }
-
-        void mark(long offset, long lengthBytes, boolean isAllocated) {
-            allocated.set(granule(offset), granule(offset + lengthBytes), isAllocated);
-        }
-
-        boolean isAllocated(long offset, long lengthBytes) {
-            return allocated.nextClearBit(granule(offset)) >= granule(offset + lengthBytes);
-        }
-
-        double livePart() {
-            return (double) allocated.cardinality() * GRANULE / space.lengthBytes();
-        }
-    }
-
-    private record Released(HeapKind kind, Quarantine.Batch batch) {
+    private record Released(HeapChunk chunk, Quarantine.Batch batch) {
     }
 
     private NodeHeap(long id, String name, NodeMemory memory) {
         this.id = id;
         this.name = name;
         this.memory = memory;
+        chunkBytesMax = Math.clamp(Long.highestOneBit(memory.bytes() / CHUNKS_PER_NODE), SMALL_NODE_CHUNK_BYTES, CHUNK_BYTES_MAX);
         for (HeapKind kind : HeapKind.values()) {
             // Ranges of two chunks never grow together: no lease could cover an extent of both.
             free.put(kind, new FreeRanges(chunks::containsKey));
@@ -108,6 +99,15 @@ public final class NodeHeap {
 
     public Allocation root() {
         return spaces.getFirst();
+    }
+
+    public HeapUsers users() {
+        return users;
+    }
+
+    /// The bytes of the chunks that are not draining.
+    public long chunkBytes() {
+        return chunkBytes(HeapKind.DATA) + chunkBytes(HeapKind.INDEX);
     }
 
     /// The root and the chunks.
@@ -145,8 +145,8 @@ public final class NodeHeap {
         return new Span(offset, length);
     }
 
-    private static long wanted(long min, long preferredBytes) {
-        return Math.max(min, NodeMemory.roundUp(Math.min(preferredBytes, CHUNK_BYTES_MAX)));
+    private long wanted(long min, long preferredBytes) {
+        return Math.max(min, NodeMemory.roundUp(Math.min(preferredBytes, chunkBytesMax)));
     }
 
     /// While most of the heap is free, pieces shorter than wanted are used up before it grows.
@@ -181,12 +181,12 @@ public final class NodeHeap {
         if (quarantinedBytes < bytesMin) {
             return Set.of();
         }
-        List<Chunk> held = new ArrayList<>(chunks.values());
+        List<HeapChunk> held = new ArrayList<>(chunks.values());
         held.removeIf(chunk -> chunk.kind != kind || chunk.space.hasFinalLeases() || chunk.quarantine.bytes() == 0);
         if (held.stream().mapToLong(chunk -> chunk.quarantine.bytes()).sum() < bytesMin) {
             return Set.of();
         }
-        held.sort(Comparator.comparingDouble(Chunk::livePart));
+        held.sort(Comparator.comparingDouble(HeapChunk::livePart));
         Set<Long> leases = new HashSet<>();
         long bytes = 0;
         for (int i = 0; i < held.size() && bytes < bytesEnough; i++) {
@@ -194,12 +194,6 @@ public final class NodeHeap {
             bytes += held.get(i).quarantine.bytes();
         }
         return leases;
-    }
-
-    /// Whether `minBytes` cannot be had now, but perhaps when all that has left quarantine was reclaimed, or all that is free was
-    /// zeroed.
-    public boolean mustWaitFor(HeapKind kind, long minBytes) {
-        return lacks(kind, minBytes) && (!released.isEmpty() || memory.mustWaitFor(minBytes));
     }
 
     /// How many batches that had left quarantine were made free since the heap was made.
@@ -213,7 +207,7 @@ public final class NodeHeap {
     }
 
     private void grow(HeapKind kind, long min, long wanted) {
-        long chunk = Math.clamp(Long.highestOneBit(Math.max(1, chunkBytes(kind))), CHUNK_BYTES_MIN, CHUNK_BYTES_MAX);
+        long chunk = Math.clamp(Long.highestOneBit(Math.max(1, chunkBytes(kind))), CHUNK_BYTES_MIN, chunkBytesMax);
         Allocation space = null;
         long size = Math.max(chunk, wanted);
         while (space == null && size >= min) {
@@ -222,7 +216,7 @@ public final class NodeHeap {
         }
         if (space != null) {
             spaces.add(space);
-            chunks.put(space.offset(), new Chunk(space, kind, new BitSet(), new Quarantine(space)));
+            chunks.put(space.offset(), new HeapChunk(space, kind));
             chunkBytes.merge(kind, space.reservedBytes(), Long::sum);
             free(kind).add(space.offset(), space.reservedBytes());
         }
@@ -240,11 +234,14 @@ public final class NodeHeap {
             }
         }
         for (Range range : ranges) {
-            Chunk chunk = chunkOf(range.offset());
+            HeapChunk chunk = chunkOf(range.offset());
+            chunk.clearSuspicion(range.offset(), range.offset() + range.lengthBytes());
             if (chunk.quarantine.add(range)) {
+                chunk.retiredBytes += range.lengthBytes();
                 quarantinedBytes += range.lengthBytes();
             } else {
-                free(chunk.kind).add(range.offset(), range.lengthBytes());
+                free(chunk).add(range.offset(), range.lengthBytes());
+                offerIfUnused(chunk);
             }
         }
         return null;
@@ -257,7 +254,7 @@ public final class NodeHeap {
         if (offset < 0 || length < 1 || (offset | length) % GRANULE != 0) {
             return "range " + offset + " of " + length + " bytes is no multiple of " + GRANULE;
         }
-        Chunk chunk = findChunk(offset);
+        HeapChunk chunk = findChunk(offset);
         if (chunk == null || !chunk.space.covers(offset, length) || !chunk.isAllocated(offset, length)) {
             return "range " + offset + " of " + length + " bytes is not allocated in heap '" + name + "'";
         }
@@ -269,12 +266,13 @@ public final class NodeHeap {
     ///
     /// @return whether [#reclaim] has something to do
     public boolean leaseEnded(Allocation space, long lease) {
-        Chunk chunk = chunks.get(space.offset());
+        HeapChunk chunk = chunks.get(space.offset());
         if (chunk != null) {
             Quarantine.Batch batch = chunk.quarantine.leaseEnded(lease);
             if (batch != null) {
-                released.add(new Released(chunk.kind, batch));
+                released.add(new Released(chunk, batch));
             }
+            offerIfUnused(chunk);
         }
         return !released.isEmpty();
     }
@@ -285,13 +283,104 @@ public final class NodeHeap {
     public boolean reclaim(int rangesMax) {
         for (int left = rangesMax; left > 0 && !released.isEmpty(); left--) {
             Released first = released.getFirst();
-            quarantinedBytes -= first.batch.moveNext(free(first.kind));
+            long bytes = first.batch.moveNext(free(first.chunk));
+            quarantinedBytes -= bytes;
+            first.chunk.retiredBytes -= bytes;
             if (first.batch.isEmpty()) {
                 released.removeFirst();
                 reclaimedBatches++;
+                offerIfUnused(first.chunk);
             }
         }
         return !released.isEmpty();
+    }
+
+    /// Offers the node the chunks that are all free and have no lease, if the heap's users allow it.
+    public void offerUnused() {
+        chunks.values().forEach(this::offerIfUnused);
+    }
+
+    private void offerIfUnused(HeapChunk chunk) {
+        if (isUnused(chunk)) {
+            memory.offer(chunk.space);
+        }
+    }
+
+    private boolean isUnused(HeapChunk chunk) {
+        return chunk.freeBytes() == chunk.bytes() && chunk.space.leases().isEmpty() && users.allowUpkeep();
+    }
+
+    /// Gives up a chunk that the heap has offered, unless it is in use again.
+    ///
+    /// @return whether the caller is to free it
+    public boolean giveUp(Allocation space) {
+        HeapChunk chunk = chunks.get(space.offset());
+        if (chunk == null || !isUnused(chunk)) {
+            return false;
+        }
+        setDraining(chunk, true);
+        withheld.takeAll(space.offset(), chunk.end());
+        chunks.remove(space.offset());
+        spaces.remove(space);
+        lastChunk = null;
+        return true;
+    }
+
+    /// The chunks with nothing allocated, which go back to the node when their leases have ended.
+    public List<Allocation> vacantChunks() {
+        return !users.allowUpkeep() ? List.of()
+                : chunks.values().stream().filter(chunk -> chunk.allocatedBytes() == 0).map(chunk -> chunk.space).toList();
+    }
+
+    /// Allocates no more from the sparsest chunks, and returns those of them that hold blocks.
+    public List<Range> drain(double livePartMax, int countMax) {
+        List<Range> sparse = new ArrayList<>();
+        for (HeapKind kind : HeapKind.values()) {
+            List<HeapChunk> ofKind = chunks.values().stream().filter(chunk -> chunk.kind == kind && !chunk.isDraining).toList();
+            for (HeapChunk chunk : Compaction.choose(ofKind, livePartMax, memory.freeBytes() / 2, countMax - sparse.size())) {
+                setDraining(chunk, true);
+                if (chunk.allocatedBytes() > 0) {
+                    sparse.add(new Range(chunk.space.offset(), chunk.bytes()));
+                }
+            }
+        }
+        return sparse;
+    }
+
+    /// Allocates from draining chunks again; from the vacant ones only if `evenIfVacant`.
+    public void stopDraining(boolean evenIfVacant) {
+        for (HeapChunk chunk : chunks.values()) {
+            setDraining(chunk, chunk.isDraining && chunk.allocatedBytes() == 0 && !evenIfVacant);
+        }
+    }
+
+    private void setDraining(HeapChunk chunk, boolean isDraining) {
+        if (chunk.isDraining != isDraining) {
+            List<Span> spans = free(chunk).takeAll(chunk.space.offset(), chunk.end());
+            chunk.isDraining = isDraining;
+            spans.forEach(span -> free(chunk).add(span.offset(), span.lengthBytes()));
+            chunkBytes.merge(chunk.kind, isDraining ? -chunk.bytes() : chunk.bytes(), Long::sum);
+        }
+    }
+
+    /// Suspects all that is allocated of being garbage, until it is retired or [marked][#markLive].
+    public void suspectAll() {
+        chunks.values().forEach(HeapChunk::suspectAll);
+    }
+
+    /// Clears a range of suspicion, wherever it overlaps the heap's chunks.
+    public void markLive(long start, long end) {
+        Long first = chunks.floorKey(start);
+        for (HeapChunk chunk : chunks.subMap(first == null ? start : first, end).values()) {
+            if (chunk.end() > start) {
+                chunk.clearSuspicion(start, end);
+            }
+        }
+    }
+
+    /// Returns the ranges that are suspect, and forgets them.
+    public List<Range> takeSuspects() {
+        return chunks.values().stream().flatMap(chunk -> chunk.takeSuspects().stream()).toList();
     }
 
     /// Gives all of it to `free`.
@@ -304,20 +393,24 @@ public final class NodeHeap {
         quarantinedBytes = 0;
     }
 
-    private Chunk chunkOf(long offset) {
-        Chunk chunk = findChunk(offset);
+    private HeapChunk chunkOf(long offset) {
+        HeapChunk chunk = findChunk(offset);
         if (chunk == null) {
             throw new IllegalStateException("offset " + offset + " is in no chunk of heap '" + name + "'");
         }
         return chunk;
     }
 
-    private @Nullable Chunk findChunk(long offset) {
+    private @Nullable HeapChunk findChunk(long offset) {
         if (lastChunk == null || !lastChunk.space.covers(offset, 1)) {
             Allocation space = memory.at(offset);
             lastChunk = space == null ? null : chunks.get(space.offset());
         }
         return lastChunk;
+    }
+
+    private FreeRanges free(HeapChunk chunk) {
+        return chunk.isDraining ? withheld : free(chunk.kind);
     }
 
     private FreeRanges free(HeapKind kind) {

@@ -3,9 +3,13 @@ package io.leasehold.lease.internal.node.memory;
 import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.internal.node.memory.FreeRanges.Span;
 import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
 import java.util.ArrayDeque;
 import java.util.EnumMap;
+import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -24,6 +28,7 @@ public final class NodeMemory {
     private final ArrayDeque<Span> freed = new ArrayDeque<>();
     private final TreeMap<Long, Allocation> allocations = new TreeMap<>();
     private final Map<AccessPolicy.Kind, Long> bytesByKind = new EnumMap<>(AccessPolicy.Kind.class);
+    private final Set<Allocation> offered = new LinkedHashSet<>();
     private final RandomGenerator chance;
     private long freedBytes;
     private long scrubbedBytes;
@@ -107,6 +112,27 @@ public final class NodeMemory {
     public @Nullable Allocation at(long offset) {
         Map.Entry<Long, Allocation> entry = allocations.floorEntry(offset);
         return entry != null && entry.getValue().covers(offset, 1) ? entry.getValue() : null;
+    }
+
+    /// Notes a chunk that its heap does not need. It cannot be freed at once, because a request for a lease on it may be queued.
+    void offer(Allocation chunk) {
+        offered.add(chunk);
+    }
+
+    public boolean hasOffers() {
+        return !offered.isEmpty();
+    }
+
+    /// Returns the chunks that heaps have offered since the last call.
+    public List<Allocation> takeOffers() {
+        List<Allocation> chunks = List.copyOf(offered);
+        offered.clear();
+        return chunks;
+    }
+
+    /// Reads the first word of an allocation on which no lease lives, so that no device can be changing it.
+    public long firstWord(Allocation allocation) {
+        return memory.get(ValueLayout.JAVA_LONG_UNALIGNED, allocation.offset());
     }
 
     /// Zeroes up to `bytesMax` freed bytes and makes them allocatable.

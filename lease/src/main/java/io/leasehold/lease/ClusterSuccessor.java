@@ -1,0 +1,58 @@
+package io.leasehold.lease;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+
+/// The successor of a cluster's session. It takes the session that is open at a node when it first needs that node, and then keeps it,
+/// so what it remembers of a node belongs to one session there. Thread-safe.
+final class ClusterSuccessor implements SessionNodes {
+    private final ClusterNodes origin;
+    private final Map<Integer, SessionCore> cores = new ConcurrentHashMap<>();
+
+    ClusterSuccessor(ClusterNodes origin) {
+        this.origin = origin;
+    }
+
+    @Override
+    public SessionCore at(int node) {
+        SessionCore known = cores.get(node);
+        if (known != null) {
+            return known;
+        }
+        SessionCore open = origin.at(node).succession().awaitOpen(0);
+        return Objects.requireNonNullElse(cores.putIfAbsent(node, open), open);
+    }
+
+    @Override
+    public SessionCore only(String operation) {
+        return origin.only(operation);
+    }
+
+    @Override
+    public List<Integer> order(Placement placement) {
+        return origin.order(placement, this::seemsWell);
+    }
+
+    @Override
+    public boolean seemsWell(int node) {
+        SessionCore known = cores.get(node);
+        return known != null ? known.state().isOpen() : origin.seemsWell(node, core -> core.succession().isConnected());
+    }
+
+    @Override
+    public List<Integer> numbers() {
+        return origin.numbers();
+    }
+
+    @Override
+    public SessionNodes successor(long timeoutNanos) {
+        return origin.successor(timeoutNanos);
+    }
+
+    /// The program's own session closes its successors.
+    @Override
+    public void close() {
+    }
+}

@@ -1,0 +1,208 @@
+package io.leasehold.lease;
+
+import io.leasehold.lease.internal.client.control.Fence;
+import io.leasehold.lease.internal.time.SystemClock;
+import io.leasehold.rdma.EndpointAddress;
+import io.leasehold.rdma.RdmaDevice;
+import java.util.UUID;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// The sessions that follow one another at one node: the one that the program connected, and its successors. Thread-safe.
+///
+/// A successor is connected only on demand, by one background thread that retries with jittered backoff. No caller sees it before
+/// the node has ended its predecessor, so a delayed request of that one cannot take effect afterwards.
+final class Succession {
+    private static final System.Logger LOG = System.getLogger(Succession.class.getName());
+    private static final long BACKOFF_MIN_NANOS = 10_000_000;
+    private static final long BACKOFF_MAX_NANOS = 1_000_000_000;
+
+    private final RdmaDevice device;
+    private final Supplier<EndpointAddress> address;
+    private final SessionOptions options;
+    private final Supplier<UUID> ids;
+    private final ReentrantLock lock = new ReentrantLock();
+    private final Condition changed = lock.newCondition();
+    private final SessionCore first;
+    // Changed under the lock.
+    private volatile SessionCore latest;
+    private boolean isConnecting;
+    private boolean isClosed;
+    private @Nullable RuntimeException lastFailure;
+
+    /// Connects the first session.
+    ///
+    /// @param address is asked before each attempt, since a node of a cluster may return elsewhere
+    /// @param ids unique and hard to guess
+    Succession(RdmaDevice device, boolean ownsDevice, Supplier<EndpointAddress> address, SessionOptions options, Supplier<UUID> ids) {
+        this.device = device;
+        this.address = address;
+        this.options = options;
+        this.ids = ids;
+        first = SessionCore.connect(this, device, ownsDevice, address.get(), options, ids.get());
+        latest = first;
+    }
+
+    SessionCore first() {
+        return first;
+    }
+
+    /// Whether the latest session is open. If not, this asks for a successor and does not wait.
+    boolean isConnected() {
+        if (latest.state().isOpen()) {
+            return true;
+        }
+        lock.lock();
+        try {
+            startConnecting();
+            return false;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /// Returns an open session, and keeps the interrupt status.
+    ///
+    /// @throws NodeUnavailableException if there is none within `timeoutNanos`
+    SessionCore awaitOpen(long timeoutNanos) {
+        boolean isInterrupted = false;
+        long deadlineNanos = SystemClock.NANOS.getAsLong() + timeoutNanos;
+        lock.lock();
+        try {
+            while (isClosed || !latest.state().isOpen()) {
+                if (isClosed) {
+                    throw new IllegalStateException("session is closed; it has no successor at " + first.state().node());
+                }
+                startConnecting();
+                if (deadlineNanos - SystemClock.NANOS.getAsLong() <= 0) {
+                    RuntimeException cause = lastFailure != null ? lastFailure : latest.state().exception("reconnecting");
+                    throw new NodeUnavailableException("node " + first.node() + " is not connected, and the client keeps trying: "
+                            + cause.getMessage(), cause);
+                }
+                isInterrupted |= awaitChange(deadlineNanos);
+            }
+            return latest;
+        } finally {
+            lock.unlock();
+            if (isInterrupted) {
+                Thread.currentThread().interrupt();
+            }
+        }
+    }
+
+    /// Returns whether the thread was interrupted. The caller holds the lock.
+    @SuppressWarnings("WaitNotInLoop") // Each caller has the loop.
+    private boolean awaitChange(long deadlineNanos) {
+        try {
+            changed.awaitNanos(deadlineNanos - SystemClock.NANOS.getAsLong());
+            return false;
+        } catch (InterruptedException _) {
+            return true;
+        }
+    }
+
+    private void startConnecting() {
+        if (!isConnecting && !isClosed && !latest.state().isOpen()) {
+            isConnecting = true;
+            SessionCore ended = latest;
+            Thread.ofVirtual().name("leasehold-successor").start(() -> succeed(ended));
+        }
+    }
+
+    private void succeed(SessionCore ended) {
+        if (!ended.equals(first)) {
+            // The first one may own the device, so it stays until the program closes it.
+            ended.close();
+        }
+        for (long backoffNanos = BACKOFF_MIN_NANOS;; backoffNanos = Math.min(BACKOFF_MAX_NANOS, 2 * backoffNanos)) {
+            try {
+                publish(connectAfter(ended));
+                return;
+            } catch (RuntimeException e) {
+                // Clients that lost the same node must not return in step.
+                if (!backOff(e, backoffNanos / 2 + Math.floorMod(ids.get().getLeastSignificantBits(), backoffNanos / 2))) {
+                    return;
+                }
+            }
+        }
+    }
+
+    private SessionCore connectAfter(SessionCore ended) {
+        SessionCore next = connect(address.get());
+        try {
+            if (next.node() != first.node()) {
+                throw new NodeUnavailableException(next.state().node() + " is node " + next.node() + " now, not node " + first.node());
+            }
+            if (next.epoch() == ended.epoch() && ended.state().isUnreachable()) {
+                Fence.endSession(device, next.state().node(), ended.hello(), options);
+            }
+            return next;
+        } catch (RuntimeException e) {
+            next.close();
+            throw e;
+        }
+    }
+
+    private SessionCore connect(EndpointAddress node) {
+        try {
+            return SessionCore.connect(this, device, false, node, options, ids.get());
+        } catch (NodeUnavailableException e) {
+            if (node.device() == 0 || node.port() == 0) {
+                throw e;
+            }
+            // A restarted node has another device at the same port.
+            return connect(new EndpointAddress(node.provider(), node.host(), node.port(), 0));
+        }
+    }
+
+    private void publish(SessionCore next) {
+        lock.lock();
+        try {
+            if (!isClosed) {
+                LOG.log(System.Logger.Level.INFO, "{0}: reconnected with a new session", next.state().node());
+                latest = next;
+                lastFailure = null;
+                isConnecting = false;
+                changed.signalAll();
+                return;
+            }
+        } finally {
+            lock.unlock();
+        }
+        next.close();
+    }
+
+    /// Returns whether to try again.
+    private boolean backOff(RuntimeException failure, long nanos) {
+        long deadlineNanos = SystemClock.NANOS.getAsLong() + nanos;
+        lock.lock();
+        try {
+            if (lastFailure == null && !isClosed) {
+                LOG.log(System.Logger.Level.WARNING, "cannot reconnect to node {0}, and will keep trying: {1}", first.node(),
+                        failure.getMessage());
+            }
+            lastFailure = failure;
+            while (!isClosed && deadlineNanos - SystemClock.NANOS.getAsLong() > 0) {
+                awaitChange(deadlineNanos);
+            }
+            return !isClosed;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /// Closes all sessions, and connects no more.
+    void close() {
+        lock.lock();
+        try {
+            isClosed = true;
+            changed.signalAll();
+        } finally {
+            lock.unlock();
+        }
+        latest.close();
+        first.close();
+    }
+}

@@ -1,0 +1,58 @@
+package io.leasehold.lease.internal.node;
+
+import io.leasehold.lease.AccessRight;
+import io.leasehold.lease.internal.node.grant.NodeLease;
+import io.leasehold.lease.internal.node.memory.Allocation;
+import io.leasehold.lease.internal.node.memory.Allocation.Use;
+import io.leasehold.lease.internal.node.memory.NodeMemory;
+import io.leasehold.lease.internal.protocol.AccessBits;
+import io.leasehold.lease.internal.protocol.ControlCodec;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+
+/// Finds the entries of a cluster's catalogue whose name has been freed, so that they do not use up the node's names. Only the control
+/// thread uses it.
+final class CatalogueEntries {
+    private final NodeMemory memory;
+    /// A 0.1.0 client leases an entry by its address, so the node must keep each entry that one has opened.
+    private final Set<Allocation> kept = new HashSet<>();
+    private final Set<Allocation> swapped = new LinkedHashSet<>();
+
+    CatalogueEntries(NodeMemory memory) {
+        this.memory = memory;
+    }
+
+    private static boolean isEntry(Allocation space) {
+        return space.use() instanceof Use.Named named && named.name().startsWith(ControlCodec.CATALOGUE_PREFIX)
+                && space.lengthBytes() >= Long.BYTES;
+    }
+
+    void openedWithoutIdentity(Allocation space) {
+        if (isEntry(space)) {
+            kept.add(space);
+        }
+    }
+
+    void leaseEnded(NodeLease lease) {
+        if (isEntry(lease.space) && AccessBits.allows(lease.terms.access(), AccessRight.ATOMIC)) {
+            swapped.add(lease.space);
+        }
+    }
+
+    void freed(Allocation space) {
+        kept.remove(space);
+        swapped.remove(space);
+    }
+
+    /// Returns the entries whose word a client has set to 0, and that no client can change any more.
+    List<Allocation> takeUnused() {
+        if (swapped.isEmpty()) {
+            return List.of();
+        }
+        List<Allocation> settled = swapped.stream().filter(space -> space.leases().isEmpty()).toList();
+        settled.forEach(swapped::remove);
+        return settled.stream().filter(space -> !kept.contains(space) && memory.firstWord(space) == 0).toList();
+    }
+}

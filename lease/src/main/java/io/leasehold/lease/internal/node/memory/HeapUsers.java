@@ -1,0 +1,76 @@
+package io.leasehold.lease.internal.node.memory;
+
+import java.util.HashMap;
+import java.util.Map;
+import java.util.TreeSet;
+import java.util.UUID;
+
+/// Who changes a heap, and whether one of them may have left garbage. Only the control thread uses it.
+///
+/// A *registered* writer closes when a sweep recalls it, and copes with chunks that have gone back to the node. An *unregistered* user
+/// promises neither, so the heap is neither swept nor shrunk while the session of one lives.
+public final class HeapUsers {
+    /// The serial numbers of the registered writers.
+    private final TreeSet<Long> writers = new TreeSet<>();
+    /// Whether each has allocated or retired.
+    private final Map<UUID, Boolean> unregistered = new HashMap<>();
+    private long lastSerial;
+    private long recalledSerial;
+    private boolean hasGarbage;
+
+    /// Registers a writer, and returns its serial number.
+    public long addWriter() {
+        writers.add(++lastSerial);
+        return lastSerial;
+    }
+
+    public void removeWriter(long serial, boolean isClean) {
+        writers.remove(serial);
+        hasGarbage |= !isClean;
+    }
+
+    public boolean hasWriters() {
+        return !writers.isEmpty();
+    }
+
+    public void addUnregistered(UUID session, boolean writes) {
+        unregistered.merge(session, writes, Boolean::logicalOr);
+    }
+
+    /// Returns whether the session was an unregistered user.
+    public boolean removeUnregistered(UUID session) {
+        Boolean hasWritten = unregistered.remove(session);
+        hasGarbage |= hasWritten != null && hasWritten;
+        return hasWritten != null;
+    }
+
+    public int unregisteredCount() {
+        return unregistered.size();
+    }
+
+    /// Whether the heap has had a registered writer, and has no other users.
+    public boolean allowUpkeep() {
+        return lastSerial > 0 && unregistered.isEmpty();
+    }
+
+    /// Recalls the writers that are registered now.
+    public void recall() {
+        recalledSerial = lastSerial;
+    }
+
+    public boolean isRecalled(long serial) {
+        return serial <= recalledSerial;
+    }
+
+    public int recalledCount() {
+        return writers.headSet(recalledSerial, true).size();
+    }
+
+    public boolean hasGarbage() {
+        return hasGarbage;
+    }
+
+    public void setGarbage(boolean mayHaveGarbage) {
+        hasGarbage = mayHaveGarbage;
+    }
+}
