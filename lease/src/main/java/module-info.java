@@ -10,4 +10,9 @@ module io.leasehold.lease {
     requires transitive io.leasehold.rdma;
 
     exports io.leasehold.lease;
+    exports io.leasehold.lease.call;
+
+    uses io.leasehold.lease.call.CallProvider;
+
+    provides io.leasehold.lease.call.CallProvider with io.leasehold.lease.internal.node.call.WordWatcher;
 }

@@ -42,8 +42,8 @@ final class ArchitectureTest {
 
     /// The internal packages of each module, bottom first.
     private static final Map<String, List<String>> LAYERS = Map.of(
-            "lease", List.of("time", "protocol", "membership", "node.memory", "node.fabric", "node.grant", "node", "client.control",
-                    "client.data"),
+            "lease", List.of("time", "protocol", "call", "membership", "node.memory", "node.fabric", "node.grant", "node.call", "node",
+                    "client.control", "client.data", "client.call"),
             "structures", List.of("memory", "value", "async", "events", "memory.leased", "map.layout", "map.state", "map.resize", "map",
                     "queue.layout", "queue"));
 

@@ -1,5 +1,6 @@
 package io.leasehold.lease;
 
+import io.leasehold.lease.call.Caller;
 import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeap;
 import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeapById;
 import io.leasehold.lease.internal.protocol.ControlMessage.Done;
@@ -12,6 +13,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.OpenNamed;
 import io.leasehold.lease.internal.protocol.ControlMessage.RenameNamed;
 import io.leasehold.lease.internal.protocol.ControlMessage.ReplaceNamed;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 
 /// Opens, leases and frees the heaps and named memory of one node, each by its [Identity]. Thread-safe.
@@ -49,10 +51,7 @@ final class NodeNames {
     /// @param wholeChunk whether each lease grows to the chunk of the heap that it lies in
     /// @throws NoSuchNameException if the allocation is gone
     List<Lease> acquire(Identity within, List<LeaseRequest> requests, boolean wholeChunk) {
-        if (within.epoch() != core.epoch()) {
-            throw new NoSuchNameException("'" + within.name() + "' was opened at another node, or before node " + core.node()
-                    + " restarted; the request changed nothing: open the name again");
-        }
+        requireThisEpoch(within);
         List<Lease> leases;
         try {
             leases = Acquisition.all(new OneNode(core, false), requests, wholeChunk,
@@ -75,6 +74,19 @@ final class NodeNames {
             }
         }
         return leases;
+    }
+
+    /// The caller of the allocation `target`, if the node offers calls.
+    Optional<Caller> caller(Identity target) {
+        requireThisEpoch(target);
+        return core.caller(target.id());
+    }
+
+    private void requireThisEpoch(Identity within) {
+        if (within.epoch() != core.epoch()) {
+            throw new NoSuchNameException("'" + within.name() + "' was opened at another node, or before node " + core.node()
+                    + " restarted; the request changed nothing: open the name again");
+        }
     }
 
     /// Asks the node whether the allocation still exists.

@@ -1,6 +1,8 @@
 package io.leasehold.lease;
 
+import io.leasehold.lease.call.Caller;
 import io.leasehold.lease.internal.client.control.ControlCall;
+import io.leasehold.lease.internal.protocol.AwaitChange;
 import io.leasehold.lease.internal.protocol.ControlCodec;
 import io.leasehold.lease.internal.protocol.ControlMessage.AllocateAs;
 import io.leasehold.lease.internal.protocol.ControlMessage.AllocateExtent;
@@ -14,9 +16,12 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Reply;
 import io.leasehold.lease.internal.protocol.ControlMessage.Request;
 import io.leasehold.lease.internal.protocol.ControlMessage.Retire;
 import io.leasehold.lease.internal.protocol.ControlMessage.RetireAs;
+import io.leasehold.lease.internal.time.SystemClock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -265,6 +270,53 @@ public final class RemoteHeap {
     /// @throws NoSuchNameException if the heap has been destroyed
     public List<Lease> acquireAll(List<LeaseRequest> requests) {
         return acquireAll(requests, false);
+    }
+
+    /// The way to call the node's providers on this heap, or empty if the node does not offer calls. This does not ask the node.
+    public Optional<Caller> caller() {
+        return core.caller(identity.id());
+    }
+
+    /// Whether the node offers calls, and hence [#awaitChange]. This does not ask the node.
+    public boolean canAwaitChange() {
+        return caller().isPresent();
+    }
+
+    /// Waits at the node until a word differs from the value that the caller saw. It needs no lease, and never blocks the caller.
+    ///
+    /// The node polls the words, so it misses a change that is undone within a few milliseconds. Cancelling the future withdraws the wait.
+    /// The future fails as that of a [Caller#query] does, and at the latest one request timeout after `timeout`.
+    ///
+    /// @param expected 1 to 8 aligned 8-byte words of the root or of chunks, with their values in native byte order
+    /// @return true as soon as a word differs or no longer lies in the heap, and false after `timeout`
+    /// @throws IllegalArgumentException if there are no or too many words, or one is unaligned or at another node
+    /// @throws UnsupportedOperationException unless [#canAwaitChange]
+    public CompletableFuture<Boolean> awaitChange(Map<RemoteAddress, Long> expected, Duration timeout) {
+        Caller caller = caller().orElseThrow(() -> new UnsupportedOperationException("node " + core.node() + " does not offer calls"));
+        List<AwaitChange.Word> words = new ArrayList<>();
+        expected.forEach((address, value) -> {
+            if (address.node() != core.node()) {
+                throw new IllegalArgumentException(address + " does not lie at node " + core.node() + ", which has heap '" + name + "'");
+            }
+            words.add(new AwaitChange.Word(address.offset(), value));
+        });
+        long timeoutNanos = SystemClock.nanosOf(timeout);
+        CompletableFuture<byte[]> call = caller.query(AwaitChange.PROVIDER, new AwaitChange(timeoutNanos, words).encode(),
+                Duration.ofNanos(timeoutNanos).plusNanos(core.requestTimeoutNanos()));
+        // A dependent stage would neither pass a cancellation back to the call, nor fail with the bare exception.
+        CompletableFuture<Boolean> changed = new CompletableFuture<>();
+        changed.whenComplete((_, _) -> call.cancel(false));
+        call.whenComplete((response, failure) -> {
+            switch (failure) {
+                case null -> changed.complete(AwaitChange.decodeResponse(response));
+                case NoSuchNameException gone -> {
+                    isDestroyed.set(true);
+                    changed.completeExceptionally(identity.gone(gone));
+                }
+                default -> changed.completeExceptionally(failure);
+            }
+        });
+        return changed;
     }
 
     private List<Lease> acquireAll(List<LeaseRequest> requests, boolean wholeChunk) {

@@ -1,5 +1,6 @@
 package io.leasehold.lease;
 
+import io.leasehold.lease.call.Caller;
 import io.leasehold.lease.internal.protocol.ControlMessage.Allocate;
 import io.leasehold.lease.internal.protocol.ControlMessage.Allocated;
 import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeap;
@@ -18,6 +19,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
@@ -196,6 +198,15 @@ public final class Session implements AutoCloseable {
             throw new OutOfBoundsException(request.lengthBytes() + " bytes at " + request.address() + " lie outside " + memory);
         }
         return nodes.at(identity.node()).names().acquire(identity, List.of(request), false).getFirst();
+    }
+
+    /// The way to call the node's providers on `memory`, or empty if the node does not offer calls. This does not ask the node.
+    ///
+    /// @throws IllegalArgumentException if no session returned `memory`
+    /// @throws NoSuchNameException if the node has restarted since
+    public Optional<Caller> caller(NamedMemory memory) {
+        Identity identity = Identity.of(memory);
+        return nodes.at(identity.node()).names().caller(identity);
     }
 
     /// As [#acquire(LeaseRequest)], without waiting. What depends on the future runs as for [Batch#executeAsync()].

@@ -1,6 +1,8 @@
 package io.leasehold.lease;
 
 import io.leasehold.lease.LeaseEnding.Loss;
+import io.leasehold.lease.call.Caller;
+import io.leasehold.lease.internal.client.call.CallChannel;
 import io.leasehold.lease.internal.client.control.CallbackQueue;
 import io.leasehold.lease.internal.client.control.ClusterClock;
 import io.leasehold.lease.internal.client.control.Connector;
@@ -36,6 +38,7 @@ import io.leasehold.rdma.RdmaDevice;
 import io.leasehold.rdma.RdmaException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -67,6 +70,7 @@ final class SessionCore {
     private final CallbackQueue callbacks = new CallbackQueue();
     private final Connector connector;
     private final ControlChannel control;
+    private final CallChannel calls;
     private final ChainPath path;
     private final ChainFailure failure;
     private final SingleOperations operations;
@@ -102,6 +106,7 @@ final class SessionCore {
         connector = new Connector(device, ownsDevice, node, id, options,
                 SingleOperations.scratchBytes(options.depth(), options.scratchBytes()));
         control = new ControlChannel(connector, state, clock, callbacks);
+        calls = new CallChannel(() -> connector.connectCalls(deadline()), state, callbacks);
         path = new ChainPath(connector.dataCompletions(), callbacks, state);
         failure = new ChainFailure(state);
         operations = new SingleOperations(path, state, failure, callbacks, connector.scratch(), options.depth(), timeoutNanos);
@@ -202,6 +207,7 @@ final class SessionCore {
         LOG.log(System.Logger.Level.DEBUG, "{0}: the session ended: {1}", state.node(), detail);
         Thread.ofVirtual().name("leasehold-session-end").start(() -> {
             try {
+                calls.close();
                 control.close();
                 recovery.abort();
                 path.close();
@@ -220,6 +226,7 @@ final class SessionCore {
         }
         boolean reachable = state.end(End.CLOSED, "closed by its owner", null);
         ticking.forEach(timer -> timer.cancel(false));
+        calls.close();
         leases.close(Loss.SESSION_CLOSED);
         path.close();
         // What is on the way may end by itself; then nothing is in doubt.
@@ -262,7 +269,7 @@ final class SessionCore {
     private boolean free() {
         freeing.lock();
         try {
-            boolean busy = ending.get() > 0 || reconnection.isBusy() || recovery.isBusy();
+            boolean busy = ending.get() > 0 || reconnection.isBusy() || recovery.isBusy() || calls.isBusy();
             if (!freed && operations.shut() && !busy && batches.close()) {
                 freed = true;
                 connector.close();
@@ -382,6 +389,11 @@ final class SessionCore {
 
     CompletableFuture<Void> whenEnded() {
         return ended.copy();
+    }
+
+    /// The caller of a heap or named memory of this node, if the node offers calls.
+    Optional<Caller> caller(long allocation) {
+        return connector.isOffered(Feature.CALLS) ? Optional.of(calls.callerOf(allocation)) : Optional.empty();
     }
 
     /// The most leases that the node lets the session hold.

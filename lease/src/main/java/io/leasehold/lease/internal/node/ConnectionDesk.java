@@ -1,5 +1,7 @@
 package io.leasehold.lease.internal.node;
 
+import io.leasehold.lease.internal.call.CallConnection;
+import io.leasehold.lease.internal.node.call.NodeCalls;
 import io.leasehold.lease.internal.node.fabric.Closer;
 import io.leasehold.lease.internal.node.fabric.DataPath;
 import io.leasehold.lease.internal.node.fabric.NodeFabric;
@@ -44,6 +46,7 @@ final class ConnectionDesk {
     private static final int COMPLETIONS_A_TURN = 256;
     private static final byte[] NOTHING = {};
     private static final String CLOSING = "the node is closing";
+    private static final String UNKNOWN_SESSION = "the node does not know the session; introduce it on a control queue pair first";
 
     private static final System.Logger LOG = System.getLogger(ConnectionDesk.class.getName());
 
@@ -51,6 +54,7 @@ final class ConnectionDesk {
     private final ControlLoop loop;
     private final SessionTable sessions;
     private final RequestDesk requests;
+    private final NodeCalls calls;
     private final TimingWheel<Runnable> wheel;
     private final LongSupplier clock;
     private final Closer closer;
@@ -64,13 +68,14 @@ final class ConnectionDesk {
     private int closing;
     private boolean closed;
 
-    ConnectionDesk(NodeFabric fabric, ControlLoop loop, SessionTable sessions, RequestDesk requests, TimingWheel<Runnable> wheel,
-            LongSupplier clock, Closer closer) {
+    ConnectionDesk(NodeFabric fabric, ControlLoop loop, SessionTable sessions, RequestDesk requests, NodeCalls calls,
+            TimingWheel<Runnable> wheel, LongSupplier clock, Closer closer) {
         this.closer = closer;
         this.fabric = fabric;
         this.loop = loop;
         this.sessions = sessions;
         this.requests = requests;
+        this.calls = calls;
         this.wheel = wheel;
         this.clock = clock;
     }
@@ -84,6 +89,7 @@ final class ConnectionDesk {
             switch (hello.role()) {
                 case CONTROL -> connectControl(request, hello);
                 case DATA -> connectData(request, hello);
+                case CALL -> connectCalls(request, hello);
             }
         } catch (MalformedMessageException e) {
             reject(request, String.valueOf(e.getMessage()));
@@ -115,15 +121,8 @@ final class ConnectionDesk {
                     "data queue pair " + hello.index() + " is one too many; a session has at most " + NodeSession.PATHS_MAX);
             return;
         }
-        SessionTable.Leave leave = leave(hello.session());
+        SessionTable.Leave leave = admit(request, hello);
         if (leave == null) {
-            // Who guesses sessions gets no more answers than who wears out queue pairs of its own.
-            hasWaited(NodeSession.PATH_INTERVAL_NANOS);
-            reject(request, "the node does not know the session; introduce it on a control queue pair first");
-            return;
-        }
-        if (leave.waitNanos() > WAIT_MAX_NANOS || !hasWaited(leave.waitNanos())) {
-            reject(request, "the session connects data queue pairs faster than the node serves one session; try again later");
             return;
         }
         DataPath path = fabric.newDataPath(hello.session(), hello.index(), leave.domain());
@@ -142,6 +141,44 @@ final class ConnectionDesk {
         }
         boolean settled = connected;
         loop.tell(() -> sessions.settled(path, settled));
+    }
+
+    private void connectCalls(ConnectionRequest request, ConnectionHello hello) {
+        if (admit(request, hello) == null) {
+            return;
+        }
+        CallConnection connection = new CallConnection(fabric.device(), fabric.controlDomain(), fabric.controlDomain()::createQueuePair);
+        String refusal = decide(() -> {
+            NodeSession session = sessions.find(hello.session());
+            return closed ? CLOSING : session == null ? UNKNOWN_SESSION : calls.add(session, connection);
+        });
+        if (refusal != null) {
+            connection.close();
+            reject(request, refusal);
+            return;
+        }
+        try {
+            request.accept(connection.queuePair(), NOTHING);
+        } catch (RdmaException e) {
+            LOG.log(Level.DEBUG, "a client gave up while its call queue pair was connected", e);
+            loop.tell(() -> calls.drop(connection));
+        }
+    }
+
+    /// Waits until the session may have another data or call queue pair, or rejects the request and returns `null`.
+    private SessionTable.@Nullable Leave admit(ConnectionRequest request, ConnectionHello hello) {
+        SessionTable.Leave leave = leave(hello.session());
+        if (leave == null) {
+            // Who guesses sessions gets no more answers than who wears out queue pairs of its own.
+            hasWaited(NodeSession.PATH_INTERVAL_NANOS);
+            reject(request, UNKNOWN_SESSION);
+            return null;
+        }
+        if (leave.waitNanos() > WAIT_MAX_NANOS || !hasWaited(leave.waitNanos())) {
+            reject(request, "the session connects data queue pairs faster than the node serves one session; try again later");
+            return null;
+        }
+        return leave;
     }
 
     /// Asks the control thread whether a session may have another queue pair; `null` if it does not know the session.
@@ -305,5 +342,6 @@ final class ConnectionDesk {
         closed = true;
         List.copyOf(connections.values()).forEach(this::drop);
         touched.clear();
+        calls.close();
     }
 }

@@ -5,6 +5,8 @@ import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.HeapKind;
 import io.leasehold.lease.LeaseMode;
 import io.leasehold.lease.NodeOptions;
+import io.leasehold.lease.internal.node.call.CallTargets;
+import io.leasehold.lease.internal.node.call.Permit;
 import io.leasehold.lease.internal.node.fabric.LeaseTerms;
 import io.leasehold.lease.internal.node.grant.LeaseDemand;
 import io.leasehold.lease.internal.node.grant.NodeLease;
@@ -77,6 +79,7 @@ public final class MemoryDesk {
     private final NodeOptions options;
     private final LongSupplier clock;
     private final NodeMemory memory;
+    private final CallTargets callTargets;
     private final Permissions permissions;
     private final long leaseBytesMax;
     private final Consumer<Allocation> evict;
@@ -85,7 +88,7 @@ public final class MemoryDesk {
     private final HeapUpkeep upkeep;
     private final CatalogueEntries catalogue;
     private final Map<String, Allocation> named = new HashMap<>();
-    private final Set<Long> namedIds = new HashSet<>();
+    private final Map<Long, Allocation> namedById = new HashMap<>();
     private final Map<String, NodeHeap> heapsByName = new HashMap<>();
     private final Map<Long, NodeHeap> heaps = new HashMap<>();
     private final ArrayDeque<NodeHeap> reclaimable = new ArrayDeque<>();
@@ -97,11 +100,12 @@ public final class MemoryDesk {
     /// @param leaseBytesMax the longest range that a lease can cover: that a window can be bound to, if there are windows
     /// @param evict ends all leases on memory, and refuses the requests for it, before it is freed
     /// @param letExpire has those of some leases that exclude nobody not be extended any more
-    MemoryDesk(NodeOptions options, NodeMemory memory, long leaseBytesMax, Consumer<Allocation> evict,
+    MemoryDesk(NodeOptions options, NodeMemory memory, CallTargets callTargets, long leaseBytesMax, Consumer<Allocation> evict,
             Consumer<Collection<Long>> letExpire) {
         this.options = options;
         clock = options.clock();
         this.memory = memory;
+        this.callTargets = callTargets;
         permissions = new Permissions(options.policy());
         this.leaseBytesMax = leaseBytesMax;
         this.evict = evict;
@@ -180,7 +184,7 @@ public final class MemoryDesk {
     }
 
     private void checkIdentity(long allocation, long offset) throws RefusedException {
-        if (!heaps.containsKey(allocation) && !namedIds.contains(allocation)) {
+        if (!heaps.containsKey(allocation) && !namedById.containsKey(allocation)) {
             throw new RefusedException(Reason.NO_SUCH_NAME, "allocation " + allocation + " does not exist any more");
         }
         Allocation space = memory.at(offset);
@@ -249,6 +253,19 @@ public final class MemoryDesk {
         }
     }
 
+    // ---- what a call may use
+
+    /// Authorises calls with the rights `access` on the heap or named memory `allocation`.
+    Permit permitCalls(NodeSession session, long allocation, int access) throws RefusedException {
+        NodeHeap heap = heaps.get(allocation);
+        Allocation space = heap != null ? heap.root() : namedById.get(allocation);
+        if (space == null) {
+            throw new RefusedException(Reason.NO_SUCH_NAME, "allocation " + allocation + " does not exist any more");
+        }
+        permissions.checkMayCall(session, space.use().target(), access);
+        return callTargets.permit(session.principal, heap != null ? heap.spaces() : List.of(space));
+    }
+
     // ---- memory of a session
 
     Reply allocate(NodeSession session, Allocate request) throws RefusedException {
@@ -305,7 +322,7 @@ public final class MemoryDesk {
         checkName(request.name(), request.create(), named, "named memory");
         permissions.checkMayChange(session, AccessPolicy.Kind.NAMED, request.name());
         space = take(request.bytes(), new Use.Named(++lastId, request.name()));
-        namedIds.add(lastId);
+        namedById.put(lastId, space);
         named.put(request.name(), space);
         return new Named(space.offset(), space.lengthBytes(), true);
     }
@@ -385,7 +402,7 @@ public final class MemoryDesk {
     }
 
     private void release(Allocation space) {
-        namedIds.remove(space.use().allocation());
+        namedById.remove(space.use().allocation());
         evict.accept(space);
         catalogue.freed(space);
         free(space);
@@ -393,6 +410,7 @@ public final class MemoryDesk {
 
     /// Frees memory that all leases have left or are about to.
     private void free(Allocation space) {
+        callTargets.freed(space);
         if (space.leases().isEmpty()) {
             memory.free(space);
         } else {
@@ -438,6 +456,7 @@ public final class MemoryDesk {
         if (extent == null) {
             throw outOfMemory(request.minBytes(), heap.quarantinedBytes());
         }
+        callTargets.update(heap.id());
         return new Allocated(extent.offset(), extent.lengthBytes());
     }
 

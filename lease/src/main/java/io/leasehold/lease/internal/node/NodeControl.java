@@ -4,6 +4,8 @@ import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.NodeCounts;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.NodeReport;
+import io.leasehold.lease.internal.node.call.CallTargets;
+import io.leasehold.lease.internal.node.call.NodeCalls;
 import io.leasehold.lease.internal.node.fabric.Closer;
 import io.leasehold.lease.internal.node.fabric.Leftovers;
 import io.leasehold.lease.internal.node.fabric.NodeFabric;
@@ -64,14 +66,16 @@ public final class NodeControl implements ControlLoop.Turns {
         wheel = new TimingWheel<>(clock.getAsLong());
         leases = new LeaseRegister(options, wheel, chance);
         // Sessions need memory, and memory that is freed needs sessions: the one reference that goes backwards.
-        memory = new MemoryDesk(options, new NodeMemory(fabric.memory(), chance), fabric.leaseBytesMax(), this::evict, this::letExpire);
+        memory = new MemoryDesk(options, new NodeMemory(fabric.memory(), chance), new CallTargets(fabric.memory()), fabric.leaseBytesMax(),
+                this::evict, this::letExpire);
         Leftovers leftovers = new Leftovers(wheel, clock);
         commit = new LeaseCommit(options, leases, fabric, leftovers, memory::leaseEnded);
-        sessions = new SessionTable(options, epoch, fabric, wheel, leases, commit, memory, leftovers, closer, this::tell);
+        NodeCalls calls = new NodeCalls(options, memory::permitCalls, this::tell, closer);
+        sessions = new SessionTable(options, epoch, fabric, wheel, leases, commit, memory, calls, leftovers, closer, this::tell);
         loop = new ControlLoop("leasehold-node-" + options.node(), clock, this);
         reports = new NodeReports(options, epoch, fabric.backing(), sessions, leases, memory);
         requests = new RequestDesk(options, fabric.backing(), sessions, leases, memory, reports);
-        connections = new ConnectionDesk(fabric, loop, sessions, requests, wheel, clock, closer);
+        connections = new ConnectionDesk(fabric, loop, sessions, requests, calls, wheel, clock, closer);
     }
 
     private void tell(Runnable task) {

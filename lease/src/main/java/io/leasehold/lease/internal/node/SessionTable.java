@@ -1,6 +1,7 @@
 package io.leasehold.lease.internal.node;
 
 import io.leasehold.lease.NodeOptions;
+import io.leasehold.lease.internal.node.call.NodeCalls;
 import io.leasehold.lease.internal.node.fabric.Backing;
 import io.leasehold.lease.internal.node.fabric.Closer;
 import io.leasehold.lease.internal.node.fabric.DataDomain;
@@ -58,6 +59,7 @@ final class SessionTable {
     private final LeaseCommit commit;
     private final Activation activation;
     private final MemoryDesk memory;
+    private final NodeCalls calls;
     private final Leftovers leftovers;
     private final Closer closer;
     private final Consumer<Runnable> whenClosed;
@@ -74,7 +76,7 @@ final class SessionTable {
     /// @param epoch a number that no other run of this node has; not 0
     /// @param whenClosed has a task run on the control thread, from any other
     SessionTable(NodeOptions options, long epoch, NodeFabric fabric, TimingWheel<Runnable> wheel, LeaseRegister leases,
-            LeaseCommit commit, MemoryDesk memory, Leftovers leftovers, Closer closer, Consumer<Runnable> whenClosed) {
+            LeaseCommit commit, MemoryDesk memory, NodeCalls calls, Leftovers leftovers, Closer closer, Consumer<Runnable> whenClosed) {
         this.options = options;
         this.epoch = epoch;
         this.fabric = fabric;
@@ -82,6 +84,7 @@ final class SessionTable {
         this.leases = leases;
         this.commit = commit;
         this.memory = memory;
+        this.calls = calls;
         this.leftovers = leftovers;
         this.closer = closer;
         this.whenClosed = whenClosed;
@@ -370,6 +373,7 @@ final class SessionTable {
         commit.run();
         leases.refuseAll(session, null, Reason.SESSION_ENDED, why);
         session.ended = true;
+        calls.end(session);
         // First, so that no extension succeeds of a lease whose range may be another's already.
         activation.dropWords(session);
         leases.endAll(new ArrayList<>(session.leases.keySet()));
@@ -404,6 +408,7 @@ final class SessionTable {
     /// or not yet.
     void fence(NodeSession session) {
         session.ended = true;
+        calls.end(session);
         session.active = null;
         for (int index = 0; index < NodeSession.PATHS_MAX; index++) {
             DataPath path = session.paths[index];

@@ -14,7 +14,7 @@ import java.util.UUID;
 /// ```
 ///
 /// @param role what the queue pair is for
-/// @param index which data queue pair it is, 0 to 255; 0 for a control queue pair
+/// @param index which data queue pair it is, 0 to 255; 0 for a control or call queue pair
 /// @param session the session that it belongs to; a data queue pair is refused unless the node knows it
 public record ConnectionHello(Role role, int index, UUID session) {
     /// What a queue pair is for.
@@ -22,7 +22,9 @@ public record ConnectionHello(Role role, int index, UUID session) {
         /// Requests and replies.
         CONTROL,
         /// One-sided access; the session's windows are bound to one of these.
-        DATA
+        DATA,
+        /// Calls, at a node with [Feature#CALLS].
+        CALL
     }
 
     static final int BYTES = 24;

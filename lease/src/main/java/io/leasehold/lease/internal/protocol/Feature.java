@@ -12,7 +12,9 @@ public enum Feature {
     /// Requests can name the allocation that they mean, and the node refuses a mismatch.
     IDENTITY(0),
     /// The node tracks the writers of each heap, and lets a client sweep and compact it.
-    UPKEEP(1);
+    UPKEEP(1),
+    /// The node accepts a call queue pair, which speaks the protocol of [CallCodec].
+    CALLS(2);
 
     private final int bit;
 

@@ -74,6 +74,16 @@ final class MessageReader {
         }
     }
 
+    /// Bytes after their number, as a slice of the message.
+    MemorySegment bytes() throws MalformedMessageException {
+        int length = u16();
+        return from.asSlice(advance(length), length);
+    }
+
+    boolean hasMore() {
+        return position < from.byteSize();
+    }
+
     /// Checks that nothing follows.
     void end() throws MalformedMessageException {
         if (position != from.byteSize()) {

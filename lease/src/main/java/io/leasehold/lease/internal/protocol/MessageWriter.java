@@ -79,6 +79,14 @@ final class MessageWriter {
         return this;
     }
 
+    /// Up to 65,535 bytes, after their number.
+    MessageWriter bytes(MemorySegment value) {
+        int length = Math.toIntExact(value.byteSize());
+        count(length, 0xffff, "bytes");
+        MemorySegment.copy(value, 0, into, advance(length), length);
+        return this;
+    }
+
     private long advance(int bytes) {
         long at = position;
         if (bytes > into.byteSize() - at) {

@@ -15,6 +15,7 @@ final class WireCode {
         return switch (role) {
             case CONTROL -> 0;
             case DATA -> 1;
+            case CALL -> 2;
         };
     }
 

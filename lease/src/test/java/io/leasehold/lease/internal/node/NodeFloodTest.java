@@ -14,6 +14,7 @@ import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.RawClient;
 import io.leasehold.lease.WatchedDevice;
+import io.leasehold.lease.internal.node.call.CallTargets;
 import io.leasehold.lease.internal.node.grant.NodeSession;
 import io.leasehold.lease.internal.node.memory.Allocation;
 import io.leasehold.lease.internal.node.memory.Allocation.Use;
@@ -35,6 +36,7 @@ import io.leasehold.testkit.Await;
 import io.leasehold.testkit.MutantDevice;
 import io.leasehold.testkit.WindowObserver;
 import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -227,7 +229,7 @@ final class NodeFloodTest {
     @Test
     void aRequestWaitsForWhatWasFreeWhenItCameAndForNothingElse() {
         NodeMemory memory = new NodeMemory(Arena.ofAuto().allocate(4 * MIB, 4096), new Random(1));
-        MemoryDesk desk = new MemoryDesk(OPTIONS, memory, Long.MAX_VALUE, _ -> { }, _ -> { });
+        MemoryDesk desk = new MemoryDesk(OPTIONS, memory, new CallTargets(MemorySegment.NULL), Long.MAX_VALUE, _ -> { }, _ -> { });
         Use use = new Use.Named(1, "n");
         List<Allocation> freed = new ArrayList<>();
         for (int i = 0; i < 3; i++) {

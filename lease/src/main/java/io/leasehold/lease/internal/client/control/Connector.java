@@ -1,6 +1,7 @@
 package io.leasehold.lease.internal.client.control;
 
 import io.leasehold.lease.SessionOptions;
+import io.leasehold.lease.internal.call.CallConnection;
 import io.leasehold.lease.internal.protocol.ConnectionHello;
 import io.leasehold.lease.internal.protocol.ConnectionHello.Role;
 import io.leasehold.lease.internal.protocol.ControlCodec;
@@ -154,6 +155,20 @@ public final class Connector implements ControlLine.Source, AutoCloseable {
         QueuePair queuePair = create(options(dataCompletions, sendDepth, 1).withMaxReadAtomic(device.attributes().maxReadAtomic()));
         connect(queuePair, () -> { }, new ConnectionHello(Role.DATA, index, session), deadlineNanos);
         return queuePair;
+    }
+
+    /// Connects a call queue pair; the node knows the session, and offers [Feature#CALLS].
+    ///
+    /// @throws RdmaException if there is no connection by `deadlineNanos`, or [#stop()] was called
+    public CallConnection connectCalls(long deadlineNanos) {
+        CallConnection connection = new CallConnection(device, domain, options -> create(options.withTimeouts(response, response)));
+        try {
+            connect(connection.queuePair(), () -> { }, new ConnectionHello(Role.CALL, 0, session), deadlineNanos);
+            return connection;
+        } catch (RuntimeException e) {
+            connection.close();
+            throw e;
+        }
     }
 
     private QueuePair create(QueuePairOptions options) {

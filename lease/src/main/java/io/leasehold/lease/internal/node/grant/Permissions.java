@@ -42,6 +42,10 @@ public final class Permissions {
         check(session, target, rightsFor(target, acquire));
     }
 
+    public void checkMayCall(NodeSession session, Target target, int access) throws RefusedException {
+        check(session, target, rightsFor(target, access, false));
+    }
+
     /// Clients without `Feature.IDENTITY` lease a structure's index and the catalogue with ATOMIC even to read them. If such a client
     /// may not write, it gets READ alone instead of a refusal: it goes on reading, and the device refuses its atomics.
     public Acquire narrowForOldReader(NodeSession session, Target target, Acquire acquire) {
@@ -49,13 +53,17 @@ public final class Permissions {
         return isIndexLease && !allows(session, target, rightsFor(target, acquire)) ? acquire.withAccess(AccessBits.mask(READ)) : acquire;
     }
 
+    private static Set<AccessRight> rightsFor(Target target, Acquire acquire) {
+        return rightsFor(target, acquire.access(), acquire.mode() == LeaseMode.EXCLUSIVE);
+    }
+
     /// An exclusive lease keeps others from writing, and one atomic can remove an entry of a structure or a name of the cluster. So
     /// both need WRITE. On other named memory ATOMIC is a right of its own, for counters and locks.
-    private static Set<AccessRight> rightsFor(Target target, Acquire acquire) {
+    private static Set<AccessRight> rightsFor(Target target, int access, boolean isExclusive) {
         Set<AccessRight> rights = EnumSet.allOf(AccessRight.class);
-        rights.removeIf(right -> !AccessBits.allows(acquire.access(), right));
+        rights.removeIf(right -> !AccessBits.allows(access, right));
         boolean changesStructure = rights.contains(AccessRight.ATOMIC) && (target.kind() == Kind.HEAP || isCatalogueEntry(target));
-        if (changesStructure || acquire.mode() == LeaseMode.EXCLUSIVE) {
+        if (changesStructure || isExclusive) {
             rights.add(AccessRight.WRITE);
         }
         return rights;

@@ -1,0 +1,51 @@
+package io.leasehold.lease.internal.node.call;
+
+import io.leasehold.lease.AccessPolicy;
+import io.leasehold.lease.call.Call;
+import java.util.OptionalLong;
+
+/// The policy's consent to calls of one session on one target. Thread-safe.
+public final class Permit {
+    private final String principal;
+    private final AccessPolicy.Target target;
+    private final TargetMemory memory;
+
+    Permit(String principal, AccessPolicy.Target target, TargetMemory memory) {
+        this.principal = principal;
+        this.target = target;
+        this.memory = memory;
+    }
+
+    /// The call that a provider sees for `request`.
+    ///
+    /// @throws io.leasehold.lease.NoSuchNameException if the target does not exist any more
+    Call admit(byte[] request) {
+        memory.requireExists();
+        return new Call() {
+            @Override
+            public byte[] request() {
+                return request;
+            }
+
+            @Override
+            public String principal() {
+                return principal;
+            }
+
+            @Override
+            public AccessPolicy.Target target() {
+                return target;
+            }
+
+            @Override
+            public long allocation() {
+                return memory.allocation();
+            }
+
+            @Override
+            public OptionalLong readWord(long offset) {
+                return memory.readWord(offset);
+            }
+        };
+    }
+}

@@ -1,0 +1,50 @@
+package io.leasehold.lease.internal.node.call;
+
+import io.leasehold.lease.call.CallProvider;
+import io.leasehold.lease.internal.protocol.CallCodec;
+import java.lang.System.Logger.Level;
+import java.util.Map;
+import java.util.ServiceLoader;
+import java.util.TreeMap;
+
+/// The call providers of one node, by name. Thread-safe.
+final class Providers {
+    private static final System.Logger LOG = System.getLogger(Providers.class.getName());
+
+    private final Map<String, CallProvider> byName = new TreeMap<>();
+
+    /// Instantiates all providers.
+    ///
+    /// @throws IllegalArgumentException if a name is invalid or taken twice
+    Providers() {
+        for (CallProvider provider : ServiceLoader.load(CallProvider.class, CallProvider.class.getClassLoader())) {
+            CallCodec.checkProviderName(provider.name());
+            CallProvider rival = byName.put(provider.name(), provider);
+            if (rival != null) {
+                throw new IllegalArgumentException("the call providers " + rival.getClass().getName() + " and "
+                        + provider.getClass().getName() + " are both named '" + provider.name() + "'");
+            }
+        }
+    }
+
+    /// The provider of that name.
+    ///
+    /// @throws IllegalArgumentException if there is none
+    CallProvider named(String name) {
+        CallProvider provider = byName.get(name);
+        if (provider == null) {
+            throw new IllegalArgumentException("the node has no call provider '" + name + "'; it has " + byName.keySet());
+        }
+        return provider;
+    }
+
+    void close() {
+        byName.forEach((name, provider) -> {
+            try {
+                provider.close();
+            } catch (RuntimeException e) {
+                LOG.log(Level.WARNING, "the call provider '" + name + "' failed to close", e);
+            }
+        });
+    }
+}

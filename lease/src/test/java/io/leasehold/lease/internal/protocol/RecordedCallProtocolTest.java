@@ -1,0 +1,72 @@
+package io.leasehold.lease.internal.protocol;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.leasehold.lease.internal.protocol.CallFrame.Aborted;
+import io.leasehold.lease.internal.protocol.CallFrame.Cancel;
+import io.leasehold.lease.internal.protocol.CallFrame.Data;
+import io.leasehold.lease.internal.protocol.CallFrame.Refused;
+import io.leasehold.lease.internal.protocol.CallFrame.Request;
+import io.leasehold.lease.internal.protocol.CallFrame.Response;
+import io.leasehold.lease.internal.protocol.ControlMessage.Failed;
+import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
+import java.lang.foreign.MemorySegment;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+/// Pins the bytes of call protocol 1. Peers of other versions rely on them, so a recording never changes.
+final class RecordedCallProtocolTest {
+    private static final long CALL = 0x0102030405060708L;
+
+    private static byte[] bytes(String hex) {
+        return HexFormat.of().parseHex(hex.replace(" ", ""));
+    }
+
+    private static void assertEncodes(CallFrame frame, byte[] recorded) {
+        byte[] written = new byte[recorded.length];
+        CallCodec.encodeHeader(9, MemorySegment.ofArray(written));
+        assertThat(CallCodec.encode(frame, MemorySegment.ofArray(written), CallCodec.HEADER_BYTES)).isEqualTo(recorded.length);
+        assertThat(written).isEqualTo(recorded);
+    }
+
+    private static void assertRecorded(CallFrame frame, String hex) throws MalformedMessageException {
+        byte[] recorded = bytes("01 09" + hex);
+        assertEncodes(frame, recorded);
+        CallCodec.Message message = CallCodec.decode(MemorySegment.ofArray(recorded));
+        assertThat(message.credits()).isEqualTo(9);
+        // Segments are compared by address, so the decoded frame is compared by its encoding.
+        assertThat(message.frames()).singleElement().satisfies(decoded -> assertEncodes(decoded, recorded));
+    }
+
+    @Test
+    void framesKeepTheirBytes() throws MalformedMessageException {
+        assertRecorded(new Request(CALL, "ab", 0x11, true, 0x04020000), "01 0807060504030201 0200 6162 1100000000000000 01 00000204");
+        assertRecorded(new Response(CALL, 0x0100), "02 0807060504030201 00010000");
+        assertRecorded(new Data(CALL, MemorySegment.ofArray(bytes("aabbcc"))), "03 0807060504030201 0300 aabbcc");
+        assertRecorded(new Cancel(CALL), "04 0807060504030201");
+        assertRecorded(new Refused(CALL, new Failed(Reason.NO_SUCH_NAME, "é")), "05 0807060504030201 07 0200 c3a9");
+        assertRecorded(new Aborted(CALL, "x"), "06 0807060504030201 0100 78");
+    }
+
+    @Test
+    void theConnectionKeepsItsTerms() {
+        assertThat(new ConnectionHello(ConnectionHello.Role.CALL, 0, new UUID(1, 2)).encode())
+                .isEqualTo(bytes("5341454c 0100 02 00 0100000000000000 0200000000000000"));
+        assertThat(Feature.decode(bytes("04"))).containsExactly(Feature.CALLS);
+        assertThat(List.of(CallCodec.RECEIVES, CallCodec.MESSAGE_BYTES)).containsExactly(16, 16_384);
+    }
+
+    @Test
+    void aWaitKeepsItsBytes() {
+        AwaitChange request = new AwaitChange(0x0100, List.of(new AwaitChange.Word(0x40, -2)));
+        byte[] recorded = bytes("0001000000000000 0100 4000000000000000 feffffffffffffff");
+
+        assertThat(AwaitChange.PROVIDER).isEqualTo("await-change");
+        assertThat(request.encode()).isEqualTo(recorded);
+        assertThat(AwaitChange.decode(recorded)).isEqualTo(request);
+        assertThat(AwaitChange.encodeResponse(false)).isEqualTo(bytes("00"));
+        assertThat(AwaitChange.encodeResponse(true)).isEqualTo(bytes("01"));
+    }
+}
