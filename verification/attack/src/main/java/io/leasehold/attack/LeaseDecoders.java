@@ -5,6 +5,9 @@ import static io.leasehold.attack.Decoder.promise;
 import io.leasehold.lease.ClusterConf;
 import io.leasehold.lease.LeaseMode;
 import io.leasehold.lease.internal.membership.Registration;
+import io.leasehold.lease.internal.protocol.AwaitChange;
+import io.leasehold.lease.internal.protocol.CallCodec;
+import io.leasehold.lease.internal.protocol.CallFrame;
 import io.leasehold.lease.internal.protocol.ConnectionHello;
 import io.leasehold.lease.internal.protocol.ControlCodec;
 import io.leasehold.lease.internal.protocol.ControlMessage;
@@ -32,6 +35,12 @@ public final class LeaseDecoders {
                         new ControlMessage.Retire(3, List.of(new ControlMessage.Range(64, 64))),
                         new ControlMessage.Keys(1, 2, 1, 0, List.of(new ControlMessage.LeaseKey(1, 2))),
                         new ControlMessage.Failed(ControlMessage.Reason.CONFLICT, "later")).map(LeaseDecoders::encoded).toList()),
+                new Decoder("call message", LeaseDecoders::calls, List.of(encoded(new CallCodec.Message(3, List.of(
+                        new CallFrame.Request(1, "provider", 2, true, 3), new CallFrame.Data(1, MemorySegment.ofArray(new byte[3])),
+                        new CallFrame.Response(1, 0), new CallFrame.Cancel(2), new CallFrame.Aborted(2, "withdrawn"),
+                        new CallFrame.Refused(3, new ControlMessage.Failed(ControlMessage.Reason.CONFLICT, "later")))), 256))),
+                new Decoder("wait for a change", LeaseDecoders::awaitChange,
+                        List.of(new AwaitChange(1000, List.of(new AwaitChange.Word(64, 7))).encode())),
                 new Decoder("connection request", LeaseDecoders::hello,
                         List.of(new ConnectionHello(ConnectionHello.Role.DATA, 3, id).encode())),
                 new Decoder("cluster.conf", bytes -> RendezvousDecoders.file(bytes, file -> ClusterConf.read(file).memoryNodes()),
@@ -43,6 +52,35 @@ public final class LeaseDecoders {
     private static byte[] encoded(ControlMessage message) {
         byte[] bytes = new byte[ControlCodec.MESSAGE_BYTES];
         return Arrays.copyOf(bytes, ControlCodec.encode(7, message, MemorySegment.ofArray(bytes)));
+    }
+
+    private static byte[] encoded(CallCodec.Message message, int bytesMax) {
+        byte[] bytes = new byte[bytesMax];
+        CallCodec.encodeHeader(message.credits(), MemorySegment.ofArray(bytes));
+        int length = CallCodec.HEADER_BYTES;
+        for (CallFrame frame : message.frames()) {
+            length = CallCodec.encode(frame, MemorySegment.ofArray(bytes), length);
+        }
+        return Arrays.copyOf(bytes, length);
+    }
+
+    private static void calls(byte[] bytes) {
+        try {
+            promise(Arrays.equals(encoded(CallCodec.decode(MemorySegment.ofArray(bytes)), bytes.length), bytes), "a message has one form");
+        } catch (MalformedMessageException e) {
+            // Refused.
+            return;
+        }
+    }
+
+    private static void awaitChange(byte[] bytes) {
+        AwaitChange request;
+        try {
+            request = AwaitChange.decode(bytes);
+        } catch (IllegalArgumentException e) {
+            return;
+        }
+        promise(Arrays.equals(request.encode(), bytes), "a request to wait has one form");
     }
 
     private static void message(byte[] bytes) {
