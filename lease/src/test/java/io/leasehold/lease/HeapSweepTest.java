@@ -57,8 +57,11 @@ final class HeapSweepTest {
         AtomicBoolean isNeeded = new AtomicBoolean();
         Runnable listener = () -> isNeeded.set(true);
         heap.onSweepNeeded(listener);
-        Await.until(LONG, "the notice", isNeeded::get);
-        Reference.reachabilityFence(listener);
+        try {
+            Await.until(LONG, "the notice", isNeeded::get);
+        } finally {
+            Reference.reachabilityFence(listener);
+        }
 
         try (HeapSweep sweep = heap.sweep(false); HeapWriter later = registered(heap, () -> { })) {
             assertThat(sweep.hasGarbage()).isTrue();
