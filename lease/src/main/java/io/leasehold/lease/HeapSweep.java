@@ -27,10 +27,10 @@ public final class HeapSweep implements AutoCloseable {
     private final SweepBegun begun;
     private boolean hasEnded;
 
-    HeapSweep(RemoteHeap heap, boolean compacts) {
+    HeapSweep(RemoteHeap heap, boolean isUrgent) {
         this.heap = heap;
         heapId = heap.identity().id();
-        begun = heap.call("begin a sweep", new BeginSweep(heapId, compacts), SweepBegun.class);
+        begun = heap.call("begin a sweep", new BeginSweep(heapId, isUrgent), SweepBegun.class);
     }
 
     /// Whether a writer has ended since the last sweep without giving everything back.

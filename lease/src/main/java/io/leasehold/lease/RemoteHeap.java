@@ -99,13 +99,13 @@ public final class RemoteHeap {
 
     /// Begins a sweep.
     ///
-    /// @param compacts whether the sweeper can move blocks out of sparse chunks
+    /// @param isUrgent whether an operation has failed for lack of memory; a full node then lets leases expire for any quarantine
     /// @throws LeaseConflictException if another sweep is running, or the heap has [unregistered users][#hasUnregisteredUsers()]
-    public HeapSweep sweep(boolean compacts) {
+    public HeapSweep sweep(boolean isUrgent) {
         if (!core.offersUpkeep()) {
             throw new LeaseConflictException("node " + identity.node() + " is too old to allow a sweep of '" + name + "'");
         }
-        return new HeapSweep(this, compacts);
+        return new HeapSweep(this, isUrgent);
     }
 
     /// Whether a live session has used the heap without a [HeapWriter], as a 0.1.0 client does; also `true` if the node cannot tell.

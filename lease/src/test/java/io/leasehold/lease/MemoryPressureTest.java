@@ -97,10 +97,10 @@ class MemoryPressureTest {
     }
 
     @Test
-    void aFullNodeReusesEvenALittle() {
+    void aLittleIsNotWorthIt() {
         Lease lease = leaseChunkOf(extents.getFirst());
         heap.retire(extents.subList(0, 1));
-        assertThat(heap.allocate(HeapKind.DATA, EXTENT_BYTES, EXTENT_BYTES)).isEqualTo(extents.getFirst());
-        assertThat(lease.isLive()).isFalse();
+        assertThatThrownBy(() -> heap.allocate(HeapKind.DATA, EXTENT_BYTES, EXTENT_BYTES)).isInstanceOf(CapacityException.class);
+        read(lease);
     }
 }

@@ -53,7 +53,7 @@ public final class Rewriter implements ClassFileTransformer {
         "java/util/concurrent/ScheduledThreadPool", "java/lang/VirtualThread", "com/github/benmanes/"};
     /// One of a process, as class and field.
     private static final Set<String> OWNED = Set.of("io/leasehold/lease/internal/client/control/SessionTimer.TASKS",
-            "io/leasehold/lease/internal/client/control/SessionTimer.BEATS");
+            "io/leasehold/lease/internal/client/control/SessionTimer.BEATS", "io/leasehold/structures/internal/async/HandleTimer.TASKS");
 
     private static volatile @Nullable Instrumentation instrumentation;
     private static volatile @Nullable PlantedFault planted;

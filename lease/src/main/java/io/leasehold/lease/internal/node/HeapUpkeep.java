@@ -137,7 +137,7 @@ final class HeapUpkeep {
         changed.remove(heap);
     }
 
-    Reply beginSweep(NodeSession session, NodeHeap heap, boolean compacts) throws RefusedException {
+    Reply beginSweep(NodeSession session, NodeHeap heap, boolean isUrgent) throws RefusedException {
         Sweep running = sweeps.get(heap);
         if (running != null && isHeld(running)) {
             throw new RefusedException(Reason.CONFLICT, "another client is sweeping heap '" + heap.name() + "'");
@@ -152,7 +152,10 @@ final class HeapUpkeep {
         changed.remove(heap);
         heap.suspectAll();
         boolean isShort = shortage.concerns(heap);
-        boolean drains = compacts && (isShort || !heap.users().hasWriters());
+        if (isShort && isUrgent) {
+            shortage.reclaimAll(heap);
+        }
+        boolean drains = isShort || !heap.users().hasWriters();
         return new SweepBegun(sweep.id, sweep.hadGarbage,
                 drains ? heap.drain(isShort ? SPARSE_WHEN_SHORT : SPARSE_WHEN_IDLE, ControlCodec.RANGES_MAX) : List.of());
     }
@@ -207,6 +210,10 @@ final class HeapUpkeep {
         List<Range> garbage = heap.takeSuspects();
         if (end == SweepEnd.COMPLETE) {
             heap.retire(garbage);
+            if (!garbage.isEmpty()) {
+                // The garbage may have hidden sparse chunks.
+                changed.add(heap);
+            }
             LOG.log(System.Logger.Level.DEBUG, "heap {0}: a sweep has reclaimed {1} bytes", heap.name(),
                     garbage.stream().mapToLong(Range::lengthBytes).sum());
         } else if (end == SweepEnd.FAILED || sweep.hadGarbage) {

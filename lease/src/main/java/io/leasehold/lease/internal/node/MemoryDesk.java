@@ -69,6 +69,9 @@ public final class MemoryDesk {
     /// Leases are not extended any more when a heap has to grow while more than such a part of the node's memory waits for them in it.
     /// Those that most of it waits for are enough: clients have to get others, and to look again at all that they remembered.
     private static final int TOLERATED_PART = 4;
+    /// Where there is nothing left to grow by, that happens for less, but not for a little: a node that is almost full for good must not do
+    /// it again and again.
+    private static final int NEEDED_PART = 32;
     /// How long a request waits for them to end; those of structures have terms of a second, of which they begin the next at half-time.
     private static final long EXPIRY_NANOS = TimeUnit.MILLISECONDS.toNanos(2500);
     /// The largest extent: what is kept about one of its size is small.
@@ -518,7 +521,7 @@ public final class MemoryDesk {
             return;
         }
         long tolerated = memory.bytes() / TOLERATED_PART;
-        Set<Long> leases = heap.lacks(kind, minBytes) ? heap.leasesWaitedFor(kind, minBytes, Long.MAX_VALUE)
+        Set<Long> leases = heap.lacks(kind, minBytes) ? heap.leasesWaitedFor(kind, memory.bytes() / NEEDED_PART, Long.MAX_VALUE)
                 : heap.leasesWaitedFor(kind, tolerated, tolerated * 3 / 4);
         if (!leases.isEmpty() && permissions.mayChange(session, heap.target())) {
             LOG.log(Level.DEBUG, "heap {0}: {1} bytes wait for leases, which are not extended any more", heap.name(),

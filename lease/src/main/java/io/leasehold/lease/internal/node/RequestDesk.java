@@ -244,7 +244,7 @@ final class RequestDesk {
                 case AddWriter(long heap, long writer) -> memory.upkeep().addWriter(session, memory.heap(session, heap), writer);
                 case RemoveWriter remove -> memory.upkeep().removeWriter(session, remove);
                 case CountUnregistered(long heap) -> new Count(memory.heap(session, heap).users().unregisteredCount());
-                case BeginSweep(long heap, boolean compacts) -> memory.upkeep().beginSweep(session, memory.heap(session, heap), compacts);
+                case BeginSweep(long heap, boolean isUrgent) -> memory.upkeep().beginSweep(session, memory.heap(session, heap), isUrgent);
                 case RecallWriters recall -> memory.upkeep().recall(session, memory.heap(session, recall.heap()), recall);
                 case MarkLive mark -> memory.upkeep().markLive(session, memory.heap(session, mark.heap()), mark);
                 case EndSweep end -> memory.upkeep().endSweep(session, memory.heap(session, end.heap()), end);

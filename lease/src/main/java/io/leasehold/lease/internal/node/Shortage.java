@@ -1,5 +1,6 @@
 package io.leasehold.lease.internal.node;
 
+import io.leasehold.lease.HeapKind;
 import io.leasehold.lease.internal.node.memory.Allocation;
 import io.leasehold.lease.internal.node.memory.NodeHeap;
 import java.util.Collection;
@@ -45,6 +46,13 @@ final class Shortage {
             searchedNanos = lackedNanos;
             vacant = heaps.stream().flatMap(each -> each.vacantChunks().stream()).toList();
             letExpire.accept(vacant.stream().flatMap(chunk -> chunk.leases().stream()).toList());
+        }
+    }
+
+    /// Lets all leases expire that the heap's quarantine waits for, however little that is.
+    void reclaimAll(NodeHeap heap) {
+        for (HeapKind kind : HeapKind.values()) {
+            letExpire.accept(heap.leasesWaitedFor(kind, 1, Long.MAX_VALUE));
         }
     }
 

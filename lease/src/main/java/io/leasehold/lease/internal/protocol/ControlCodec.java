@@ -296,7 +296,7 @@ public final class ControlCodec {
             case AllocateAs(long number, AllocateExtent allocate) -> writeRequest(allocate, writer.u64(number));
             case RetireAs(long number, Retire retire) -> writeRequest(retire, writer.u64(number));
             case CountUnregistered(long heap) -> writer.u64(heap);
-            case BeginSweep(long heap, boolean compacts) -> writer.u64(heap).bool(compacts);
+            case BeginSweep(long heap, boolean isUrgent) -> writer.u64(heap).bool(isUrgent);
             case RecallWriters(long heap, long sweep, boolean isNew) -> writer.u64(heap).u64(sweep).bool(isNew);
             case MarkLive(long heap, long sweep, List<Range> ranges) -> writeRanges(ranges, RANGES_MAX, writer.u64(heap).u64(sweep));
             case EndSweep(long heap, long sweep, SweepEnd end) -> writer.u64(heap).u64(sweep).u8(WireCode.of(end));

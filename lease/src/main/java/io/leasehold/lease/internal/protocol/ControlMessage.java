@@ -205,7 +205,9 @@ public sealed interface ControlMessage {
     }
 
     /// Gives the session the role of the heap's sweeper, and makes all that is allocated now suspect of being garbage.
-    record BeginSweep(long heap, boolean compacts) implements Request {
+    ///
+    /// @param isUrgent whether an operation has failed for lack of memory
+    record BeginSweep(long heap, boolean isUrgent) implements Request {
     }
 
     /// Response to [BeginSweep].

@@ -47,7 +47,9 @@ public final class BatchScratch {
         if (bytes > BYTES_MAX) {
             throw new IllegalStateException("a batch moves at most " + BYTES_MAX + " bytes: execute it in parts");
         }
-        long size = Math.min(BYTES_MAX, Long.highestOneBit(Math.max(bytes, INITIAL_BYTES) - 1) << 1);
+        // Doubling would waste up to 64 MiB behind one large value.
+        long size = Math.min(BYTES_MAX, bytes > KEPT_BYTES ? Math.max(bytes + KEPT_BYTES / 4, 2 * chain.memory.byteSize())
+                : Long.highestOneBit(Math.max(bytes, INITIAL_BYTES) - 1) << 1);
         replace(size);
     }
 

@@ -21,7 +21,7 @@ import java.util.function.LongSupplier;
 /// The thread starts with the first wait, and sleeps while there is none. After each new wait it polls quickly and then backs off.
 public final class WordWatcher implements CallProvider {
     private static final long PAUSE_MIN_NANOS = 50_000;
-    private static final long PAUSE_MAX_NANOS = 2_000_000;
+    private static final long PAUSE_MAX_NANOS = 4_000_000;
 
     private final LongSupplier clock;
     private final AtomicLong ids = new AtomicLong();

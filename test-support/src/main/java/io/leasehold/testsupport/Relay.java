@@ -1,0 +1,125 @@
+package io.leasehold.testsupport;
+
+import java.io.Closeable;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
+/// Forwards a loopback port to another one, like a network that can fail. Thread-safe.
+public final class Relay implements AutoCloseable {
+    private static final int BUFFER_BYTES = 1 << 16;
+
+    private final ServerSocket listener;
+    private final int target;
+    // Guarded by this.
+    private final Set<Socket> sockets = new HashSet<>();
+    private boolean isDown;
+    private boolean isHeld;
+
+    /// Starts to forward a free port to `target`.
+    public Relay(int target) throws IOException {
+        this.target = target;
+        listener = new ServerSocket(0, 128, InetAddress.getLoopbackAddress());
+        Thread.ofPlatform().daemon().name("relay").start(this::acceptAll);
+    }
+
+    /// Where clients connect, as `host:port`.
+    public String address() {
+        return "127.0.0.1:" + listener.getLocalPort();
+    }
+
+    /// Closes all connections, and each new one until [#restore()].
+    public synchronized void cut() {
+        isDown = true;
+        sockets.forEach(Relay::close);
+        sockets.clear();
+    }
+
+    /// Delays all bytes, and the news of closed connections, until [#restore()].
+    public synchronized void hold() {
+        isHeld = true;
+    }
+
+    /// Forwards again, beginning with what was delayed.
+    public synchronized void restore() {
+        isDown = false;
+        isHeld = false;
+        notifyAll();
+    }
+
+    private void acceptAll() {
+        while (!listener.isClosed()) {
+            Socket near = null;
+            try {
+                near = listener.accept();
+                connect(near, new Socket(InetAddress.getLoopbackAddress(), target));
+            } catch (IOException _) {
+                // The relay is closed, or the target is away.
+                if (near != null) {
+                    close(near);
+                }
+            }
+        }
+    }
+
+    private synchronized void connect(Socket near, Socket far) {
+        if (isDown) {
+            close(near);
+            close(far);
+            return;
+        }
+        sockets.addAll(List.of(near, far));
+        Thread.ofPlatform().daemon().name("relay-out").start(() -> carry(near, far));
+        Thread.ofPlatform().daemon().name("relay-back").start(() -> carry(far, near));
+    }
+
+    private void carry(Socket from, Socket to) {
+        byte[] buffer = new byte[BUFFER_BYTES];
+        try {
+            to.setTcpNoDelay(true);
+            for (int count = from.getInputStream().read(buffer); count >= 0; count = from.getInputStream().read(buffer)) {
+                awaitRelease();
+                to.getOutputStream().write(buffer, 0, count);
+            }
+        } catch (IOException _) {
+            // One side has gone, and the other learns of it below.
+        }
+        awaitRelease();
+        forget(to);
+    }
+
+    private synchronized void awaitRelease() {
+        try {
+            while (isHeld) {
+                wait();
+            }
+        } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private synchronized void forget(Socket socket) {
+        sockets.remove(socket);
+        close(socket);
+    }
+
+    private static void close(Closeable socket) {
+        try {
+            socket.close();
+        } catch (IOException _) {
+            // Nothing uses it any more.
+        }
+    }
+
+    @Override
+    public synchronized void close() {
+        close(listener);
+        cut();
+        isHeld = false;
+        notifyAll();
+    }
+}
