@@ -1,5 +1,6 @@
 package io.leasehold.examples;
 
+import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.structures.Delivery;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -43,7 +44,13 @@ final class Consumer {
     /// Up to [#ROUND_CHUNKS] chunks, waiting only for the first; none if none came.
     private List<Delivery<Chunk>> receive() throws InterruptedException {
         List<Delivery<Chunk>> round = new ArrayList<>();
-        Delivery<Chunk> delivery = store.chunks().receive(PATIENCE);
+        Delivery<Chunk> delivery;
+        try {
+            delivery = store.chunks().receive(PATIENCE);
+        } catch (NodeUnavailableException _) {
+            // Without a timeout of its own the call waits for the node as long as the queue's options allow.
+            delivery = store.chunks().receive(Duration.ZERO);
+        }
         while (delivery != null) {
             round.add(delivery);
             delivery = round.size() < ROUND_CHUNKS ? store.chunks().receive(Duration.ZERO) : null;

@@ -35,7 +35,7 @@ public final class WordCount {
               --conf FILE      the same on all nodes of a cluster.conf or a memcached.conf: 0 and those after it
               --hosts N        counts on N hosts together, 1 to 64 (1): run the same on each, for the same files, with
               --host I         the number of the host, 1 to N (1)
-              --patience S     seconds that the node may take to answer, 1 to 99 (30); one that is gone is given up after a quarter
+              --patience S     seconds that the node may take to answer, or to come back, 1 to 99 (30)
 
             Started by test-cluster/run.sh, it takes --conf, --hosts and --host from there, and --patience is 8.
             """;

@@ -27,8 +27,6 @@ record WordCountStore(Session session, RemoteQueue<Chunk> chunks, RemoteHashMap<
     /// How long a consumer may take over its chunks before somebody else gets them. Short, for a demonstration: a consumer that is
     /// merely slow has its work done twice then, which is harmless here.
     static final Duration VISIBILITY = Duration.ofSeconds(5);
-    /// How long one operation of a map may take among many processes on few processors. That a node is gone shows sooner.
-    private static final Duration OPERATION_PATIENCE = Duration.ofSeconds(30);
     /// Producers wait when the queue holds so many chunks.
     private static final int QUEUED_MAX = 256;
 
@@ -84,11 +82,11 @@ record WordCountStore(Session session, RemoteQueue<Chunk> chunks, RemoteHashMap<
 
     /// Connects to the node or nodes.
     static WordCountStore open(Place place) {
-        MapOptions map = MapOptions.defaults().withTimeout(OPERATION_PATIENCE);
+        MapOptions map = MapOptions.defaults().withTimeout(place.patience());
         Session session = place.connect();
         return new WordCountStore(session,
                 RemoteQueue.open(session, place.name("chunks"), Chunk.CODEC,
-                        QueueOptions.bounded(QUEUED_MAX).acknowledged(VISIBILITY)),
+                        QueueOptions.bounded(QUEUED_MAX).acknowledged(VISIBILITY).withTimeout(place.patience())),
                 RemoteHashMap.open(session, place.name("tallies"), Codec.UTF_8, Tally.CODEC, map),
                 RemoteHashMap.open(session, place.name("counters"), Codec.INT, Codec.INT, map));
     }

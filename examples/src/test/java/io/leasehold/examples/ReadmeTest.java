@@ -3,12 +3,9 @@ package io.leasehold.examples;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.lease.Lease;
-import io.leasehold.lease.MemoryNode;
-import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.RemoteAddress;
-import io.leasehold.lease.Session;
-import io.leasehold.lease.SessionOptions;
 import io.leasehold.structures.Codec;
+import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.RemoteHashMap;
 import io.leasehold.structures.RemoteQueue;
 import java.io.IOException;
@@ -38,16 +35,15 @@ final class ReadmeTest {
     @Timeout(60)
     void codeRuns() throws InterruptedException {
         // From the README:
-        try (MemoryNode node = MemoryNode.start(NodeOptions.ofMemory(64 << 20));                // owns the memory
-                Session session = Session.connect(node.address(), SessionOptions.defaults());   // most often from another process
-                RemoteHashMap<String, Long> stock = RemoteHashMap.open(session, "stock", Codec.UTF_8, Codec.LONG);
-                RemoteQueue<String> orders = RemoteQueue.open(session, "orders", Codec.UTF_8)) {
+        try (Leasehold client = Leasehold.embedded()) {  // or Leasehold.connect("db1:7471")
+            RemoteHashMap<String, Long> stock = client.map("stock", Codec.UTF_8, Codec.LONG).open();
+            RemoteQueue<String> orders = client.queue("orders", Codec.UTF_8).open();
             stock.put("apples", 10L);                 // a ConcurrentMap
             orders.put("apples");                     // a BlockingQueue
             stock.merge(orders.take(), -1L, Long::sum);
 
-            RemoteAddress page = session.allocate(4096);
-            try (Lease lease = session.acquireWrite(page, 4096, Duration.ofSeconds(1))) {
+            RemoteAddress page = client.session().allocate(4096);
+            try (Lease lease = client.session().acquireWrite(page, 4096, Duration.ofSeconds(1))) {
                 lease.write(0, new byte[] {1, 2, 3});
                 lease.fetchAndAdd(8, 1);
                 lease.extend(Duration.ofSeconds(1));  // one compare-and-swap: the node's CPU takes no part

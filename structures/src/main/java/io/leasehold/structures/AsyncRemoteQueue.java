@@ -2,6 +2,7 @@ package io.leasehold.structures;
 
 import io.leasehold.structures.internal.async.AsyncWorkers;
 import io.leasehold.structures.internal.memory.Durations;
+import io.leasehold.structures.internal.queue.Blocking;
 import io.leasehold.structures.internal.queue.Taken;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -10,6 +11,8 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// A [RemoteQueue] whose methods return at once and answer by a future.
@@ -46,7 +49,10 @@ public final class AsyncRemoteQueue<E> {
 
     /// As [RemoteQueue#offer(Object, long, java.util.concurrent.TimeUnit)].
     public CompletableFuture<Boolean> offer(E element, Duration timeout) {
-        return workers.write(() -> queue.offer(element) ? Boolean.TRUE : null, Durations.nanos(timeout), Boolean.FALSE);
+        long nanos = Durations.nanos(timeout);
+        Blocking<E> producers = queue.producers();
+        return workers.write(producers.throughOutages(nanos, () -> queue.tryOffer(element, nanos == 0)), nanos, Boolean.FALSE,
+                producers.waiters());
     }
 
     /// As [RemoteQueue#addAll(Collection)].
@@ -70,17 +76,23 @@ public final class AsyncRemoteQueue<E> {
         if (queue.isAcknowledged()) {
             return pollClaimed(timeout);
         }
-        return workers.<@Nullable E>attempt(queue::poll, Durations.nanos(timeout), null, this::takeBack);
+        return await(() -> queue.poll(!timeout.isPositive()), timeout, this::takeBack);
+    }
+
+    private <T> CompletableFuture<@Nullable T> await(Supplier<@Nullable T> attempt, Duration timeout, Consumer<@Nullable T> undelivered) {
+        long nanos = Durations.nanos(timeout);
+        Blocking<E> consumers = queue.consumers();
+        return workers.<@Nullable T>attempt(consumers.throughOutages(nanos, attempt), nanos, null, undelivered, consumers.waiters());
     }
 
     /// Acknowledges when the future has the element: until then it comes back if anything happens.
     private CompletableFuture<@Nullable E> pollClaimed(Duration timeout) {
         AtomicReference<@Nullable Delivery<E>> claimed = new AtomicReference<>();
-        CompletableFuture<@Nullable E> future = workers.<@Nullable E>attempt(() -> {
-            Delivery<E> delivery = queue.receiveNow();
+        CompletableFuture<@Nullable E> future = await(() -> {
+            Delivery<E> delivery = queue.receive(!timeout.isPositive());
             claimed.set(delivery);
             return delivery == null ? null : delivery.value();
-        }, Durations.nanos(timeout), null, element -> Objects.requireNonNull(claimed.get()).release());
+        }, timeout, element -> Objects.requireNonNull(claimed.get()).release());
         future.thenAccept(element -> {
             if (element != null) {
                 Objects.requireNonNull(claimed.get()).acknowledge();
@@ -114,22 +126,22 @@ public final class AsyncRemoteQueue<E> {
     }
 
     private CompletableFuture<List<E>> drainClaimed(int most) {
-        List<Taken<E>> claimed = new ArrayList<>();
+        Claims<E> claims = queue.newClaims();
+        List<Taken<E>> claimed = claims.taken();
         CompletableFuture<List<E>> future = workers.attempt(() -> {
-            List<Taken<E>> some = most > 0 ? queue.claim(most) : List.of();
-            while (!some.isEmpty()) {
-                claimed.addAll(some);
-                some = claimed.size() < most ? queue.claim(most - claimed.size()) : List.of();
+            boolean isEmpty = false;
+            while (!isEmpty && claimed.size() < most) {
+                isEmpty = claims.take(most - claimed.size(), true);
             }
             return claimed.stream().map(Taken::get).toList();
-        }, 0, List.of(), drained -> queue.release(claimed));
-        future.thenAccept(drained -> queue.acknowledge(claimed));
+        }, 0, List.of(), drained -> claims.release(claimed));
+        future.thenAccept(drained -> claims.acknowledge(claimed));
         return future;
     }
 
     /// As [RemoteQueue#receive(Duration)].
     public CompletableFuture<@Nullable Delivery<E>> receive(Duration timeout) {
-        return workers.<@Nullable Delivery<E>>attempt(queue::receiveNow, Durations.nanos(timeout), null, delivery -> {
+        return await(() -> queue.receive(!timeout.isPositive()), timeout, delivery -> {
             if (delivery != null) {
                 delivery.release();
             }

@@ -1,7 +1,7 @@
 package io.leasehold.structures;
 
-import io.leasehold.structures.internal.queue.QueueScan;
-import io.leasehold.structures.internal.queue.Segments;
+import io.leasehold.structures.internal.handle.Handle;
+import io.leasehold.structures.internal.queue.QueueEngine;
 import io.leasehold.structures.internal.queue.layout.ElementPlace;
 import io.leasehold.structures.internal.queue.layout.QueueSlot;
 import java.util.concurrent.locks.ReentrantLock;
@@ -16,17 +16,15 @@ import java.util.concurrent.locks.ReentrantLock;
 /// @param <E> the elements
 public final class Delivery<E> {
     private final E value;
-    private final QueueScan<E> scan;
-    private final Segments segments;
+    private final Handle<QueueEngine<E>> queue;
     private final ReentrantLock lock = new ReentrantLock();
     private ElementPlace place;
     private boolean isOver;
 
-    Delivery(E value, ElementPlace place, QueueScan<E> scan, Segments segments) {
+    Delivery(E value, ElementPlace place, Handle<QueueEngine<E>> queue) {
         this.value = value;
         this.place = place;
-        this.scan = scan;
-        this.segments = segments;
+        this.queue = queue;
     }
 
     /// The element.
@@ -56,8 +54,8 @@ public final class Delivery<E> {
     public boolean renew() {
         lock.lock();
         try {
-            long claim = QueueSlot.hold(QueueSlot.CLAIMED, 1, segments.nextTag());
-            if (isOver || !scan.change(place, claim)) {
+            long claim = QueueSlot.hold(QueueSlot.CLAIMED, 1, queue.engine().nextTag());
+            if (isOver || !change(claim)) {
                 isOver = true;
                 return false;
             }
@@ -74,12 +72,16 @@ public final class Delivery<E> {
             if (isOver) {
                 return false;
             }
-            boolean isMine = scan.change(place, QueueSlot.hold(state, 1, segments.nextTag()));
+            boolean isMine = change(QueueSlot.hold(state, 1, queue.engine().nextTag()));
             isOver = true;
             return isMine;
         } finally {
             lock.unlock();
         }
+    }
+
+    private boolean change(long hold) {
+        return queue.call(engine -> engine.scan().change(place, hold));
     }
 
     @Override

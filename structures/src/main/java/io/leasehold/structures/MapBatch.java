@@ -1,8 +1,10 @@
 package io.leasehold.structures;
 
 import io.leasehold.lease.LeaseException;
+import io.leasehold.structures.internal.handle.Calls;
 import io.leasehold.structures.internal.map.Change;
 import io.leasehold.structures.internal.map.MapDriver;
+import io.leasehold.structures.internal.map.MapEngine;
 import io.leasehold.structures.internal.value.Stored;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,16 +29,19 @@ import org.jspecify.annotations.Nullable;
 /// @param <K> the keys
 /// @param <V> the values
 public final class MapBatch<K, V> {
-    private final MapDriver<K, V> driver;
+    private final Calls<MapEngine<K, V>> calls;
     private final Codec<V> codec;
     private final long lifeNanos;
     /// Those that are added, and behind them changes that wait for their next use.
     private final List<K> keys = new ArrayList<>();
     private final List<Change<V>> changes = new ArrayList<>();
     private boolean wasExecuted;
+    // What `executeGroup` works on. A lambda that captured them would allocate.
+    private String operation = "";
+    private int from;
 
-    MapBatch(MapDriver<K, V> driver, Codec<V> codec, long lifeNanos) {
-        this.driver = driver;
+    MapBatch(Calls<MapEngine<K, V>> calls, Codec<V> codec, long lifeNanos) {
+        this.calls = calls;
         this.codec = codec;
         this.lifeNanos = lifeNanos;
     }
@@ -120,12 +125,18 @@ public final class MapBatch<K, V> {
         }
         wasExecuted = true;
         try {
-            for (int from = 0; from < keys.size(); from += MapDriver.BATCH_KEYS) {
-                driver.runBatch(name, keys, changes, from, Math.min(keys.size(), from + MapDriver.BATCH_KEYS));
+            operation = name;
+            for (from = 0; from < keys.size(); from += MapDriver.BATCH_KEYS) {
+                calls.call(this, (map, batch) -> batch.executeGroup(map.driver()));
             }
         } catch (LeaseException e) {
             throw changes.stream().anyMatch(Change::hasChanged) ? e.afterPartialEffect() : e;
         }
+    }
+
+    private MapBatch<K, V> executeGroup(MapDriver<K, V> driver) {
+        driver.runBatch(operation, keys, changes, from, Math.min(keys.size(), from + MapDriver.BATCH_KEYS));
+        return this;
     }
 
     /// What the operation at `position` returned, or the value that it found, `null` if there was none; nothing of [#set] and

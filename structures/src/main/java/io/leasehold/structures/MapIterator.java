@@ -5,17 +5,18 @@ import io.leasehold.structures.internal.value.Stored;
 import java.util.Iterator;
 import java.util.List;
 import java.util.NoSuchElementException;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// The iterator behind all views of a map: weakly consistent, as those of [java.util.concurrent.ConcurrentHashMap].
 final class MapIterator<K, V> implements Iterator<MapEntry<K, V>> {
     private final StoredEntries<K, V> entries;
-    private final MapScan<K, V> scan;
+    private final Supplier<List<MapScan.Found<K, V>>> scan;
     private List<MapScan.Found<K, V>> group = List.of();
     private int position;
     private @Nullable Stored<K> last;
 
-    MapIterator(StoredEntries<K, V> entries, MapScan<K, V> scan) {
+    MapIterator(StoredEntries<K, V> entries, Supplier<List<MapScan.Found<K, V>>> scan) {
         this.entries = entries;
         this.scan = scan;
     }
@@ -23,7 +24,7 @@ final class MapIterator<K, V> implements Iterator<MapEntry<K, V>> {
     @Override
     public boolean hasNext() {
         if (position == group.size()) {
-            group = scan.next();
+            group = scan.get();
             position = 0;
         }
         return !group.isEmpty();

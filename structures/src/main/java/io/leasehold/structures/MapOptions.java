@@ -11,7 +11,7 @@ import java.time.Duration;
 ///
 /// @param protection how closely leases follow what the map does
 /// @param groupsPerSubtable groups of 21 slots in each subtable, 2 to 4096; a split copies one subtable
-/// @param maxDepth the map has at most 2^maxDepth subtables, 0 to 20; their directory takes 8 bytes each from the start
+/// @param maxDepth the map has at most 2^maxDepth subtables, 0 to 20; beyond 1,024 their directory takes 8 bytes for each of these
 /// @param locationCacheEntries entries whose place this handle remembers, so that reading them takes one round trip, 0 to 2^24;
 ///        about 56 bytes each
 /// @param timeout how long an operation may take, waits for splits and ended leases included

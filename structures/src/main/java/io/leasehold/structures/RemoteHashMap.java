@@ -3,12 +3,14 @@ package io.leasehold.structures;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.Session;
 import io.leasehold.structures.internal.async.AsyncWorkers;
+import io.leasehold.structures.internal.handle.Calls;
+import io.leasehold.structures.internal.handle.Handle;
 import io.leasehold.structures.internal.map.Change;
-import io.leasehold.structures.internal.map.JanitorSchedule;
+import io.leasehold.structures.internal.map.JanitorTimer;
 import io.leasehold.structures.internal.map.MapDriver;
+import io.leasehold.structures.internal.map.MapEngine;
 import io.leasehold.structures.internal.map.Remapping;
 import io.leasehold.structures.internal.map.layout.MapRoot;
-import io.leasehold.structures.internal.map.resize.Resizer;
 import io.leasehold.structures.internal.map.state.MapContext;
 import io.leasehold.structures.internal.memory.BulkChange;
 import io.leasehold.structures.internal.memory.Memory;
@@ -40,7 +42,7 @@ import org.jspecify.annotations.Nullable;
 ///   [#remove(Object, Object)], [#replace(Object, Object, Object)], [#containsValue(Object)] and the views; [#equals(Object)] compares
 ///   as [Map] says. Iterators and bulk operations identify an entry by the bytes that they read, so a caller may change the decoded
 ///   key or value in place.
-/// - A key may be encoded in up to 64 KiB, a value in up to 1 MiB.
+/// - A key may be encoded in up to 64 KiB, a value in up to 64 MiB.
 /// - The functions given to [#compute] and its kin run in the caller, outside any lock, and run again if another client changes
 ///   the entry meanwhile: they should have no side effects.
 /// - [#size()], [#mappingCount()] and [#isEmpty()] read counters, in one round trip. They are exact when no operation is under
@@ -73,9 +75,13 @@ import org.jspecify.annotations.Nullable;
 /// A principal whom the node's policy gives READ alone can open and read the map. Each operation that might write throws
 /// [io.leasehold.lease.AccessDeniedException] for it.
 ///
+/// A handle outlives its session. After a pause or an outage it goes on with the session's [successor][Session#successor], and an
+/// operation waits for that. If the node has restarted, operations throw [io.leasehold.lease.NodeRestartedException].
+///
 /// Every operation ends within [MapOptions#timeout()] (and what a request that is under way takes), with a
 /// [io.leasehold.lease.LeaseException] if need be. [io.leasehold.lease.OutcomeUnknownException] means that the connection broke
-/// at the moment that decides the operation and that another client changed the entry since: nobody can tell then.
+/// at the moment that decides the operation and that another client changed the entry since, or that the session ended:
+/// nobody can tell then.
 ///
 /// Thread-safe; made for virtual threads. The algorithm is RACE hashing (Zuo et al., ATC'21) with other rules for insertion,
 /// splits and the reuse of memory; access is protected by leases as in Patronus (Yan et al., FAST'23).
@@ -83,34 +89,31 @@ import org.jspecify.annotations.Nullable;
 /// @param <K> the keys
 /// @param <V> the values
 public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, AutoCloseable {
-    private final MapContext<K, V> context;
-    private final MapDriver<K, V> driver;
+    private final String name;
+    private final Calls<MapEngine<K, V>> calls;
     private final Codec<V> values;
     private final long lifeNanos;
     private final StoredEntries<K, V> stored;
-    private final JanitorSchedule janitor;
+    private final JanitorTimer<K, V> janitor;
     private final AsyncWorkers workers;
     private final AsyncRemoteHashMap<K, V> async;
     private final Set<K> keySet;
     private final Collection<V> valuesView;
     private final Set<Map.Entry<K, V>> entrySet;
 
-    private RemoteHashMap(MapContext<K, V> context) {
-        this.context = context;
-        Resizer resizer = new Resizer(context);
-        driver = new MapDriver<>(context, resizer);
+    private RemoteHashMap(Calls<MapEngine<K, V>> calls) {
+        this.calls = calls;
+        MapContext<K, V> context = calls.handle().engine().context();
+        name = context.name();
         values = context.codecs().values();
         lifeNanos = context.options().timeToLive().toNanos();
-        workers = new AsyncWorkers("map-" + context.name(), context.memory().clock());
-        stored = new StoredEntries<>(context, driver, lifeNanos);
+        workers = new AsyncWorkers("map-" + name, context.memory().clock());
+        stored = new StoredEntries<>(context.codecs(), calls, lifeNanos);
         keySet = new KeySetView<>(this, stored);
         valuesView = new ValuesView<>(this, stored);
         entrySet = new EntrySetView<>(this, stored);
         async = new AsyncRemoteHashMap<>(this, workers);
-        janitor = new JanitorSchedule(context, resizer);
-        if (!context.options().janitorPause().isZero()) {
-            janitor.start(workers);
-        }
+        janitor = new JanitorTimer<>(calls);
     }
 
     /// Opens the map `name`, making it if there is none, with the default options.
@@ -125,8 +128,16 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, AutoClose
     /// @throws IllegalArgumentException if the map exists with other codecs
     public static <K, V> RemoteHashMap<K, V> open(Session session, String name, Codec<K> keys, Codec<V> values,
             MapOptions options) {
-        return StructureKind.MAP.open(session, name, MapRoot.bytes(options.maxDepth()), options.protection(), options.timeout(),
-                memory -> on(memory, name, keys, values, options));
+        return open(session, name, keys, values, options, false);
+    }
+
+    /// @param recreates whether the handle opens the name again when the map is gone
+    static <K, V> RemoteHashMap<K, V> open(Session session, String name, Codec<K> keys, Codec<V> values, MapOptions options,
+            boolean recreates) {
+        return new RemoteHashMap<>(StructureKind.MAP.open(
+                new StructureKind.Opening(session, name, options.protection(), options.timeout(), recreates),
+                mayGrow -> MapRoot.bytes(mayGrow ? Math.min(options.maxDepth(), MapRoot.ROOT_DEPTH_MAX) : options.maxDepth()),
+                memory -> MapEngine.of(MapContext.open(name, memory, options, keys, values))));
     }
 
     /// Destroys the map `name` with all that is in it. Its open handles and their iterators throw [NoSuchNameException] as soon as they
@@ -140,12 +151,12 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, AutoClose
 
     /// Opens the map in `memory`, which it will close.
     static <K, V> RemoteHashMap<K, V> on(Memory memory, String name, Codec<K> keys, Codec<V> values, MapOptions options) {
-        return new RemoteHashMap<>(MapContext.open(name, memory, options, keys, values));
+        return new RemoteHashMap<>(Handle.on(name, memory, MapEngine.of(MapContext.open(name, memory, options, keys, values))));
     }
 
     /// The name under which the map was opened.
     public String name() {
-        return context.name();
+        return name;
     }
 
     /// The same map with operations that return at once.
@@ -155,36 +166,44 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, AutoClose
 
     @Override
     public @Nullable V get(Object key) {
-        return driver.get(key(key));
+        return calls.call(key(key), (map, wanted) -> map.driver().get(wanted));
+    }
+
+    private Change<V> run(String operation, K key, Change<V> change) {
+        return calls.call(map -> map.driver().run(operation, key, change));
+    }
+
+    private Remapping<V> run(String operation, K key, Remapping<V> remapping) {
+        return calls.call(map -> map.driver().run(operation, key, remapping));
     }
 
     @Override
     public boolean containsKey(Object key) {
-        return driver.run("containsKey", key(key), Change.contains(values)).wasPresent();
+        return run("containsKey", key(key), Change.contains(values)).wasPresent();
     }
 
     @Override
     public @Nullable V put(K key, V value) {
-        return driver.run("put", key(key), Change.put(values, value(value), lifeNanos)).previous();
+        return run("put", key(key), Change.put(values, value(value), lifeNanos)).previous();
     }
 
     /// As [#put(Object, Object)], for a time: the entry expires `timeToLive` from now.
     ///
     /// @param timeToLive 1 ms to [MapOptions#TIME_TO_LIVE_MAX], or zero for ever
     public @Nullable V put(K key, V value, Duration timeToLive) {
-        return driver.run("put", key(key), Change.put(values, value(value), MapOptions.lifeNanos(timeToLive))).previous();
+        return run("put", key(key), Change.put(values, value(value), MapOptions.lifeNanos(timeToLive))).previous();
     }
 
     /// Associates `key` with `value`, as [#put] does, without reading what it was associated with.
     public void set(K key, V value) {
-        driver.run("set", key(key), Change.set(values, value(value), lifeNanos));
+        run("set", key(key), Change.set(values, value(value), lifeNanos));
     }
 
     /// As [#set(Object, Object)], for a time.
     ///
     /// @param timeToLive 1 ms to [MapOptions#TIME_TO_LIVE_MAX], or zero for ever
     public void set(K key, V value, Duration timeToLive) {
-        driver.run("set", key(key), Change.set(values, value(value), MapOptions.lifeNanos(timeToLive)));
+        run("set", key(key), Change.set(values, value(value), MapOptions.lifeNanos(timeToLive)));
     }
 
     /// As [#putIfAbsent(Object, Object)], for a time.
@@ -192,23 +211,23 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, AutoClose
     /// @param timeToLive 1 ms to [MapOptions#TIME_TO_LIVE_MAX], or zero for ever
     public @Nullable V putIfAbsent(K key, V value, Duration timeToLive) {
         Change<V> change = Change.putIfAbsent(values, value(value), MapOptions.lifeNanos(timeToLive));
-        return driver.run("putIfAbsent", key(key), change).previous();
+        return run("putIfAbsent", key(key), change).previous();
     }
 
     @Override
     public @Nullable V putIfAbsent(K key, V value) {
-        return driver.run("putIfAbsent", key(key), Change.putIfAbsent(values, value(value), lifeNanos)).previous();
+        return run("putIfAbsent", key(key), Change.putIfAbsent(values, value(value), lifeNanos)).previous();
     }
 
     @Override
     public @Nullable V replace(K key, V value) {
-        return driver.run("replace", key(key), Change.replace(values, value(value), lifeNanos)).previous();
+        return run("replace", key(key), Change.replace(values, value(value), lifeNanos)).previous();
     }
 
     @Override
     public boolean replace(K key, V oldValue, V newValue) {
         Change<V> change = Change.replace(values, stored.values().bytesTo(value(oldValue)), value(newValue), lifeNanos);
-        return driver.run("replace", key(key), change).hasChanged();
+        return run("replace", key(key), change).hasChanged();
     }
 
     /// As [#replace(Object, Object, Object)], for a time.
@@ -217,18 +236,18 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, AutoClose
     public boolean replace(K key, V oldValue, V newValue, Duration timeToLive) {
         Change<V> change = Change.replace(values, stored.values().bytesTo(value(oldValue)), value(newValue),
                 MapOptions.lifeNanos(timeToLive));
-        return driver.run("replace", key(key), change).hasChanged();
+        return run("replace", key(key), change).hasChanged();
     }
 
     @Override
     public @Nullable V remove(Object key) {
-        return driver.run("remove", key(key), Change.remove(values)).previous();
+        return run("remove", key(key), Change.remove(values)).previous();
     }
 
     @Override
     public boolean remove(Object key, @Nullable Object value) {
         K wanted = key(key);
-        return value != null && driver.run("remove", wanted, Change.remove(values, stored.values().bytesTo(value))).hasChanged();
+        return value != null && run("remove", wanted, Change.remove(values, stored.values().bytesTo(value))).hasChanged();
     }
 
     /// Removes the entry of `key`, as [#remove(Object)] does, without reading its value.
@@ -239,7 +258,7 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, AutoClose
     }
 
     boolean deleteKey(Object key) {
-        return driver.run("delete", key(key), Change.delete(values)).hasChanged();
+        return run("delete", key(key), Change.delete(values)).hasChanged();
     }
 
     @Override
@@ -251,14 +270,14 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, AutoClose
     @Override
     public @Nullable V computeIfAbsent(K key, Function<? super K, ? extends @Nullable V> function) {
         Objects.requireNonNull(function, "function");
-        return driver.run("computeIfAbsent", key(key), new Remapping<>(values, null, () -> function.apply(key), lifeNanos)).result();
+        return run("computeIfAbsent", key(key), new Remapping<>(values, null, () -> function.apply(key), lifeNanos)).result();
     }
 
     @Override
     public @Nullable V computeIfPresent(K key, BiFunction<? super K, ? super V, ? extends @Nullable V> function) {
         Objects.requireNonNull(function, "function");
         Remapping<V> remapping = new Remapping<>(values, value -> function.apply(key, value), null, lifeNanos);
-        return driver.run("computeIfPresent", key(key), remapping).result();
+        return run("computeIfPresent", key(key), remapping).result();
     }
 
     @Override
@@ -270,12 +289,12 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, AutoClose
 
     private @Nullable V remap(String name, K key, Function<V, @Nullable V> whenPresent,
             Supplier<@Nullable V> whenAbsent) {
-        return driver.run(name, key(key), new Remapping<>(values, whenPresent, whenAbsent, lifeNanos)).result();
+        return run(name, key(key), new Remapping<>(values, whenPresent, whenAbsent, lifeNanos)).result();
     }
 
     /// Operations on single keys that are to be carried out together. Make one for each thread, and use it again.
     public MapBatch<K, V> batch() {
-        return new MapBatch<>(driver, values, lifeNanos);
+        return new MapBatch<>(calls, values, lifeNanos);
     }
 
     /// The entries of those of `keys` that have one; each is read at some time during the call. Costs as many round trips for 64
@@ -344,7 +363,7 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, AutoClose
     /// The number of entries: one round trip. Entries that have expired count until somebody has removed or replaced them.
     public long mappingCount() {
         janitor.checkSoon();
-        return context.counters().count(context.budget("mappingCount"));
+        return calls.call(map -> map.context().counters().count(map.context().budget("mappingCount")));
     }
 
     @Override
@@ -427,8 +446,8 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, AutoClose
     @Override
     public void close() {
         workers.close();
-        janitor.handOver();
-        context.memory().close();
+        janitor.close();
+        calls.close();
     }
 
     private static <T> T value(@Nullable T value) {

@@ -5,23 +5,19 @@ import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.Session;
 import io.leasehold.structures.internal.async.AsyncWorkers;
-import io.leasehold.structures.internal.memory.Backoff;
+import io.leasehold.structures.internal.handle.Calls;
+import io.leasehold.structures.internal.handle.Handle;
 import io.leasehold.structures.internal.memory.BulkChange;
 import io.leasehold.structures.internal.memory.Durations;
 import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.memory.RetryBudget;
-import io.leasehold.structures.internal.queue.Outgoing;
+import io.leasehold.structures.internal.queue.Blocking;
+import io.leasehold.structures.internal.queue.QueueEngine;
 import io.leasehold.structures.internal.queue.QueueHead;
 import io.leasehold.structures.internal.queue.QueueIterator;
-import io.leasehold.structures.internal.queue.QueueScan;
 import io.leasehold.structures.internal.queue.QueueSearch;
-import io.leasehold.structures.internal.queue.QueueTail;
-import io.leasehold.structures.internal.queue.Room;
-import io.leasehold.structures.internal.queue.Segments;
 import io.leasehold.structures.internal.queue.Taken;
-import io.leasehold.structures.internal.queue.layout.QueueRoot;
 import io.leasehold.structures.internal.queue.layout.QueueShape;
-import io.leasehold.structures.internal.queue.layout.RunBlocks;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -36,8 +32,9 @@ import java.util.Spliterators;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// A first-in-first-out queue in the memory of a node, or of those of a cluster, shared by any number of processes, each of which
@@ -60,11 +57,12 @@ import org.jspecify.annotations.Nullable;
 /// *Cost.* `offer` one round trip, `poll` one while elements are known to wait, and else two; `addAll` and `drainTo` likewise for
 /// every 64 elements, whose blocks are one. Reaching the end of a segment (2,048 elements, unless set otherwise) costs about three
 /// more. Those who put, and those who take, at the same time have their turn one after the other, a round trip each: many of them get
-/// further with batches. Waiting polls: at once, then at intervals that grow to 1 ms.
+/// further with batches. A blocked caller polls for about half a millisecond, and then waits at the node.
 ///
 /// *Failures.* No client can hold up another, wherever it stops. What becomes of the element of a consumer that dies is up to the
 /// [DeliveryMode]. If a call throws a [LeaseException], its
-/// `effect()` says whether the element may have been put or taken.
+/// `effect()` says whether the element may have been put or taken. A handle outlives its session: a call waits for the
+/// [successor][Session#successor] up to [QueueOptions#timeout()], and a blocked consumer for as long as it waits for an element.
 ///
 /// *Rights.* A principal whom the node's policy gives READ alone can open, peek, count and iterate. Putting, taking and removing throw
 /// [io.leasehold.lease.AccessDeniedException] for it.
@@ -73,19 +71,16 @@ import org.jspecify.annotations.Nullable;
 ///
 /// *Equality.* `contains`, `remove` and their bulk forms match elements that are `equals` or have the same encoding.
 ///
-/// Null elements are refused; an encoded element has at most 1 MiB. Thread-safe.
+/// Null elements are refused; an encoded element has at most 64 MiB. Thread-safe.
 ///
 /// @param <E> the elements
 public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQueue<E>, AutoCloseable {
     private static final Logger LOG = System.getLogger(RemoteQueue.class.getName());
 
     private final String name;
-    private final Memory memory;
-    private final Segments segments;
-    private final RunBlocks<E> blocks;
-    private final QueueTail tail;
-    private final QueueHead<E> head;
-    private final QueueScan<E> scan;
+    private final Calls<QueueEngine<E>> calls;
+    private final Blocking<E> consumers;
+    private final Blocking<E> producers;
     private final QueueSearch<E> search;
     private final QueueShape shape;
     /// Elements that were taken, not claimed, for a caller that could not be given them; the next caller gets them.
@@ -93,25 +88,21 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
     private final AsyncWorkers workers;
     private volatile boolean isClosed;
 
-    private RemoteQueue(String name, Memory memory, QueueShape shape, Codec<E> codec, QueueOptions options) {
-        Duration timeout = options.timeout();
+    private RemoteQueue(String name, Calls<QueueEngine<E>> calls, Codec<E> codec, Duration timeout) {
         this.name = name;
-        this.memory = memory;
-        this.shape = shape;
-        segments = new Segments(memory, shape);
-        blocks = new RunBlocks<>(codec, shape.codecId());
-        tail = new QueueTail(segments, shape.isBounded() ? new Room(segments) : null, timeout.toNanos());
-        head = new QueueHead<>(segments, blocks, timeout.toNanos());
-        scan = new QueueScan<>(segments, blocks, timeout.toNanos());
-        search = new QueueSearch<>(scan, returned, codec);
-        workers = new AsyncWorkers("queue-" + name, memory.clock());
+        this.calls = calls;
+        shape = calls.handle().engine().shape();
+        consumers = Blocking.forElements(calls);
+        producers = Blocking.forRoom(calls, timeout);
+        search = new QueueSearch<>(calls, returned, codec);
+        workers = new AsyncWorkers("queue-" + name, calls.handle().engine().memory().clock());
     }
 
     /// Opens the queue `name` as it is, or creates it with [QueueOptions#unbounded()] if there is none.
     ///
     /// @throws IllegalArgumentException if it was created with another codec, or the name is that of another structure
     public static <E> RemoteQueue<E> open(Session session, String name, Codec<E> codec) {
-        return open(session, name, codec, QueueOptions.unbounded(), false);
+        return open(session, name, codec, QueueOptions.unbounded(), false, false);
     }
 
     /// Opens the queue `name`, or creates it if there is none.
@@ -119,12 +110,25 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
     /// @throws IllegalArgumentException if it was created with another codec or other options, or the name is that of another
     ///     structure
     public static <E> RemoteQueue<E> open(Session session, String name, Codec<E> codec, QueueOptions options) {
-        return open(session, name, codec, options, true);
+        return open(session, name, codec, options, true, false);
     }
 
-    private static <E> RemoteQueue<E> open(Session session, String name, Codec<E> codec, QueueOptions options, boolean isStrict) {
-        return StructureKind.QUEUE.open(session, name, QueueShape.ROOT_BYTES, options.protection(), options.timeout(),
-                memory -> on(memory, name, codec, options, isStrict));
+    /// @param isStrict whether a queue that exists must have been created with `options`
+    /// @param recreates whether the handle opens the name again when the queue is gone
+    static <E> RemoteQueue<E> open(Session session, String name, Codec<E> codec, QueueOptions options, boolean isStrict,
+            boolean recreates) {
+        // A queue that takes the place of this one must have its shape.
+        AtomicReference<@Nullable QueueOptions> found = new AtomicReference<>();
+        StructureKind.Opening opening = new StructureKind.Opening(session, name, options.protection(), options.timeout(), recreates);
+        Calls<QueueEngine<E>> calls = StructureKind.QUEUE.open(opening, _ -> QueueShape.ROOT_BYTES, memory -> {
+            QueueOptions before = found.get();
+            QueueEngine<E> engine = QueueEngine.open(memory, name, codec, before != null ? before : options, isStrict || before != null);
+            QueueShape stored = engine.shape();
+            found.set(new QueueOptions(options.protection(), stored.capacity(), stored.slots(), stored.delivery(),
+                    Duration.ofNanos(stored.visibilityNanos()), options.timeout()));
+            return engine;
+        });
+        return new RemoteQueue<>(name, calls, codec, options.timeout());
     }
 
     /// Destroys the queue `name` with all that is in it. Its open handles, their iterators and their deliveries throw
@@ -142,14 +146,8 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
     /// @param isStrict whether a queue that exists must have been created with `options`
     static <E> RemoteQueue<E> on(Memory memory, String name, Codec<E> codec, QueueOptions options, boolean isStrict) {
         try {
-            QueueShape asked = QueueShape.of(options, codec);
-            QueueShape shape = QueueRoot.open(memory, name, asked, options.timeout());
-            if (isStrict) {
-                shape.requireSame(name, asked);
-            } else {
-                shape.requireCodec(name, codec.name());
-            }
-            return new RemoteQueue<>(name, memory, shape, codec, options);
+            QueueEngine<E> engine = QueueEngine.open(memory, name, codec, options, isStrict);
+            return new RemoteQueue<>(name, Handle.on(name, memory, engine), codec, options.timeout());
         } catch (RuntimeException e) {
             memory.close();
             throw e;
@@ -159,7 +157,7 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
     /// Adds an element, or returns `false` if the queue is bounded and full.
     @Override
     public boolean offer(E element) {
-        return put(outgoing(List.of(element))) == 1;
+        return put(List.of(element), true);
     }
 
     /// Adds an element, waiting for room as long as it takes.
@@ -176,7 +174,7 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
 
     private boolean offerUntil(E element, long patienceNanos) throws InterruptedException {
         Objects.requireNonNull(element, "a queue takes no null");
-        Boolean isPut = waitFor(patienceNanos, () -> offer(element) ? Boolean.TRUE : null);
+        Boolean isPut = producers.await(patienceNanos, () -> tryOffer(element, patienceNanos == 0));
         return isPut != null;
     }
 
@@ -190,64 +188,67 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
             throw new IllegalArgumentException("a queue cannot be added to itself");
         }
         List<E> all = List.copyOf(elements);
-        if (put(outgoing(all)) < all.size()) {
+        if (!put(all, true)) {
             throw new IllegalStateException("Queue full");
         }
         return !all.isEmpty();
     }
 
-    private Outgoing<E> outgoing(List<E> elements) {
+    /// Puts elements in order until the queue is full; returns whether all were put.
+    ///
+    /// @param waits whether to wait for an unreachable node, which a blocking caller does itself
+    private boolean put(List<E> elements, boolean waits) {
         requireOpen();
-        memory.requireWritable();
-        return new Outgoing<>(memory, blocks, elements);
+        AtomicInteger published = new AtomicInteger();
+        try {
+            return calls.onHandle(handle -> handle.call(waits, queue -> queue.put(elements, published)));
+        } catch (LeaseException e) {
+            if (published.get() == elements.size() && !elements.isEmpty()) {
+                return true;
+            }
+            throw e.effect() == LeaseException.Effect.UNKNOWN || published.get() == 0 ? e : OutcomeUnknownException.of("queue '" + name
+                    + "': the first " + published + " of " + elements.size() + " elements were put, the others were not: "
+                    + e.getMessage(), e);
+        }
     }
 
-    /// Puts elements in order until the queue is full; returns how many were put.
-    private int put(Outgoing<E> elements) {
-        boolean mayBePut = true;
-        try {
-            tail.put(elements);
-            mayBePut = false;
-        } catch (LeaseException e) {
-            mayBePut = e.effect() == LeaseException.Effect.UNKNOWN;
-            throw mayBePut || elements.published() == 0 ? e : OutcomeUnknownException.of("queue '" + name + "': the first "
-                    + elements.published() + " of " + (elements.published() + elements.left()) + " elements were put, the others were not: "
-                    + e.getMessage(), e);
-        } finally {
-            if (!mayBePut) {
-                elements.abandon();
-            }
-        }
-        return elements.published();
+    /// One attempt of a call that waits for room; `null` if there is none.
+    @Nullable Boolean tryOffer(E element, boolean waits) {
+        return put(List.of(element), waits) ? Boolean.TRUE : null;
     }
 
     /// Takes the first element; `null` if the queue is empty. With [DeliveryMode#ACKNOWLEDGED], as [#receive] and
     /// [Delivery#acknowledge].
     @Override
     public @Nullable E poll() {
+        return poll(true);
+    }
+
+    /// @param waits whether to wait for an unreachable node, which a caller with a timeout does itself
+    @Nullable E poll(boolean waits) {
         requireOpen();
         if (shape.isAcknowledged()) {
-            return receiveAndAcknowledge();
+            return receiveAndAcknowledge(waits);
         }
         E kept = returned.poll();
-        return kept != null ? kept : takeOne();
+        return kept != null ? kept : takeOne(waits);
     }
 
     /// What is only received comes back if this process dies before the caller has it.
-    private @Nullable E receiveAndAcknowledge() {
-        RetryBudget budget = scan.budget("taking an element");
-        Delivery<E> delivery = receiveNow();
+    private @Nullable E receiveAndAcknowledge(boolean waits) {
+        RetryBudget budget = calls.handle().engine().scan().budget("taking an element");
+        Delivery<E> delivery = receive(waits);
         while (delivery != null && !delivery.acknowledge()) {
             budget.lostRace();
-            delivery = receiveNow();
+            delivery = receive(waits);
         }
         return delivery == null ? null : delivery.value();
     }
 
-    private @Nullable E takeOne() {
+    private @Nullable E takeOne(boolean waits) {
         List<Taken<E>> taken = new ArrayList<>(1);
         try {
-            head.take(1, taken);
+            calls.onHandle(handle -> handle.call(waits, queue -> queue.take(1, taken)));
         } catch (OutcomeUnknownException e) {
             keep(taken);
             throw e;
@@ -271,14 +272,14 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
     /// Takes the first element, waiting for one as long as it takes.
     @Override
     public E take() throws InterruptedException {
-        E element = waitFor(Long.MAX_VALUE, this::poll);
+        E element = consumers.await(Long.MAX_VALUE, () -> poll(false));
         return Objects.requireNonNull(element);
     }
 
     /// Takes the first element, waiting for one for the time given.
     @Override
     public @Nullable E poll(long timeout, TimeUnit unit) throws InterruptedException {
-        return waitFor(Durations.nanos(timeout, unit), this::poll);
+        return consumers.await(Durations.nanos(timeout, unit), () -> poll(timeout <= 0));
     }
 
     /// Receives the first element for processing, waiting for one for the time given; `null` if there was none. Elements that
@@ -286,47 +287,35 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
     ///
     /// @throws IllegalStateException if the queue's delivery is not [DeliveryMode#ACKNOWLEDGED]
     public @Nullable Delivery<E> receive(Duration timeout) throws InterruptedException {
-        return waitFor(Durations.nanos(timeout), this::receiveNow);
+        return consumers.await(Durations.nanos(timeout), () -> receive(!timeout.isPositive()));
     }
 
     boolean isAcknowledged() {
         return shape.isAcknowledged();
     }
 
+    Blocking<E> consumers() {
+        return consumers;
+    }
+
+    Blocking<E> producers() {
+        return producers;
+    }
+
     @Nullable Delivery<E> receiveNow() {
+        return receive(true);
+    }
+
+    @Nullable Delivery<E> receive(boolean waits) {
         requireOpen();
         if (!shape.isAcknowledged()) {
             throw new IllegalStateException(
                     "queue '" + name + "' was created with " + shape.delivery() + ": what is taken needs no acknowledgement");
         }
-        List<Taken<E>> taken = new ArrayList<>(1);
-        head.take(1, taken);
+        Claims<E> claims = new Claims<>(calls);
+        claims.take(1, waits);
         // What is not returned here comes back when its claim has lapsed.
-        return taken.isEmpty() ? null : delivery(taken.getFirst());
-    }
-
-    private Delivery<E> delivery(Taken<E> taken) {
-        return new Delivery<>(taken.get(), taken.inQueue(), scan, segments);
-    }
-
-    /// Tries until there is an answer, the patience is over, or the thread is interrupted; at least once.
-    private <T> @Nullable T waitFor(long patienceNanos, Supplier<@Nullable T> attempt) throws InterruptedException {
-        long begin = memory.clock().getAsLong();
-        Backoff backoff = new Backoff(memory);
-        while (true) {
-            if (Thread.interrupted()) {
-                throw new InterruptedException("interrupted while waiting for queue '" + name + "'");
-            }
-            T answer = attempt.get();
-            if (answer != null) {
-                return answer;
-            }
-            long left = patienceNanos - (memory.clock().getAsLong() - begin);
-            if (left <= 0) {
-                return null;
-            }
-            backoff.pause(left);
-        }
+        return claims.taken().isEmpty() ? null : claims.delivery(claims.taken().getFirst());
     }
 
     /// The first element, which stays; `null` if the queue is empty. Three round trips.
@@ -334,7 +323,7 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
     public @Nullable E peek() {
         requireOpen();
         E kept = returned.peek();
-        return kept != null ? kept : scan.peek();
+        return kept != null ? kept : calls.call(queue -> queue.scan().peek());
     }
 
     /// Moves all elements to `target`, in order, with a round trip or two for every 64.
@@ -345,8 +334,8 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
 
     /// As [#drainTo(Collection, int)], waiting for the first element for the time given: for consumers that work in batches.
     public int drainTo(Collection<? super E> target, int most, Duration timeout) throws InterruptedException {
-        Integer moved = waitFor(Durations.nanos(timeout), () -> {
-            int now = drainTo(target, most);
+        Integer moved = consumers.await(Durations.nanos(timeout), () -> {
+            int now = drainTo(target, most, !timeout.isPositive());
             return now > 0 || most <= 0 ? now : null;
         });
         return moved == null ? 0 : moved;
@@ -359,6 +348,10 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
     /// @throws OutcomeUnknownException if elements may have been taken that are not in `target`; those before them are
     @Override
     public int drainTo(Collection<? super E> target, int most) {
+        return drainTo(target, most, true);
+    }
+
+    private int drainTo(Collection<? super E> target, int most, boolean waits) {
         Objects.requireNonNull(target, "target");
         if (target == this) {
             throw new IllegalArgumentException("a queue cannot be drained to itself");
@@ -371,9 +364,9 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
         }
         boolean isEmpty = false;
         while (moved < most && !isEmpty) {
-            List<Taken<E>> taken = new ArrayList<>();
+            Claims<E> taken = new Claims<>(calls);
             try {
-                isEmpty = head.take(most - moved, taken);
+                isEmpty = taken.take(most - moved, waits && moved == 0);
             } catch (OutcomeUnknownException e) {
                 deliver(taken, target, most - moved);
                 throw e;
@@ -389,7 +382,8 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
         return moved;
     }
 
-    private int deliver(List<Taken<E>> taken, Collection<? super E> target, int most) {
+    private int deliver(Claims<E> claims, Collection<? super E> target, int most) {
+        List<Taken<E>> taken = claims.taken();
         int delivered = 0;
         try {
             while (delivered < taken.size() && delivered < most) {
@@ -399,52 +393,34 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
             return delivered;
         } finally {
             if (shape.isAcknowledged()) {
-                acknowledge(taken.subList(0, delivered));
-                release(taken.subList(delivered, taken.size()));
+                claims.acknowledge(taken.subList(0, delivered));
+                claims.release(taken.subList(delivered, taken.size()));
             } else {
                 keep(taken.subList(delivered, taken.size()));
             }
         }
     }
 
-    /// Claims up to `most` elements, for [#acknowledge] or [#release].
-    List<Taken<E>> claim(int most) {
-        requireOpen();
-        List<Taken<E>> claimed = new ArrayList<>();
-        head.take(most, claimed);
-        return claimed;
-    }
-
-    void acknowledge(List<Taken<E>> claimed) {
-        if (!claimed.isEmpty()) {
-            scan.takeAll(claimed.stream().map(Taken::inQueue).toList());
-        }
-    }
-
-    /// Gives back what was claimed. What cannot be decoded comes back by itself, later: nobody can use it sooner.
-    void release(List<Taken<E>> claimed) {
-        for (Taken<E> element : claimed) {
-            if (element.value() != null) {
-                delivery(element).release();
-            }
-        }
+    /// For a caller that acknowledges or releases later.
+    Claims<E> newClaims() {
+        return new Claims<>(calls);
     }
 
     /// Takes all elements and drops them.
     @Override
     public void clear() {
         requireOpen();
-        List<Taken<E>> taken = new ArrayList<>();
         BulkChange.run(bulk -> {
+            Claims<E> claims;
             do {
                 returned.clear();
-                taken.clear();
-                head.take(QueueHead.TAKE_MAX, taken);
-                bulk.note(!taken.isEmpty());
+                claims = new Claims<>(calls);
+                claims.take(QueueHead.TAKE_MAX, true);
+                bulk.note(!claims.taken().isEmpty());
                 if (shape.isAcknowledged()) {
-                    acknowledge(taken);
+                    claims.acknowledge(claims.taken());
                 }
-            } while (!taken.isEmpty());
+            } while (!claims.taken().isEmpty());
         });
     }
 
@@ -483,26 +459,30 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
     @Override
     public int size() {
         requireOpen();
-        return (int) Math.min(shape.capacity(), returned.size() + scan.count());
+        return (int) Math.min(shape.capacity(), returned.size() + count());
+    }
+
+    private long count() {
+        return calls.call(queue -> queue.scan().count());
     }
 
     @Override
     public boolean isEmpty() {
         requireOpen();
-        return returned.isEmpty() && scan.isEmpty();
+        return returned.isEmpty() && calls.call(queue -> queue.scan().isEmpty());
     }
 
     /// How many elements a bounded queue takes before it is full; else [Integer#MAX_VALUE].
     @Override
     public int remainingCapacity() {
-        return shape.isBounded() ? (int) Math.max(0, shape.capacity() - scan.count()) : Integer.MAX_VALUE;
+        return shape.isBounded() ? (int) Math.max(0, shape.capacity() - count()) : Integer.MAX_VALUE;
     }
 
     /// The elements that wait, in order, weakly consistent; see [RemoteQueue].
     @Override
     public Iterator<E> iterator() {
         requireOpen();
-        QueueIterator<E> waiting = new QueueIterator<>(scan);
+        QueueIterator<E> waiting = new QueueIterator<>(calls);
         return returned.isEmpty() ? waiting : Iterators.concat(returned.iterator(), waiting);
     }
 
@@ -541,7 +521,9 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
             workers.close();
             putBack();
             isClosed = true;
-            memory.close();
+            consumers.close();
+            producers.close();
+            calls.close();
         }
     }
 

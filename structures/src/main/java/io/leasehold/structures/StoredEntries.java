@@ -1,10 +1,13 @@
 package io.leasehold.structures;
 
+import io.leasehold.structures.internal.handle.Calls;
+import io.leasehold.structures.internal.handle.Pinned;
 import io.leasehold.structures.internal.map.Change;
-import io.leasehold.structures.internal.map.MapDriver;
+import io.leasehold.structures.internal.map.MapEngine;
 import io.leasehold.structures.internal.map.MapScan;
 import io.leasehold.structures.internal.map.Remapping;
-import io.leasehold.structures.internal.map.state.MapContext;
+import io.leasehold.structures.internal.map.layout.MapRoot;
+import io.leasehold.structures.internal.map.state.MapCodecs;
 import io.leasehold.structures.internal.memory.BulkChange;
 import io.leasehold.structures.internal.value.Equality;
 import io.leasehold.structures.internal.value.Stored;
@@ -19,24 +22,25 @@ import java.util.Objects;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /// The operations behind a map's views, iterators and bulk methods. Thread-safe.
 ///
 /// They address an entry by the key bytes that a scan read, and detect concurrent writes by the value bytes that it read.
 final class StoredEntries<K, V> implements Iterable<MapEntry<K, V>> {
-    private final MapContext<K, V> context;
-    private final MapDriver<K, V> driver;
+    private final MapCodecs<K, V> codecs;
+    private final Calls<MapEngine<K, V>> calls;
     private final Codec<V> codec;
     private final Equality<K> keys;
     private final Equality<V> values;
     private final long lifeNanos;
 
-    StoredEntries(MapContext<K, V> context, MapDriver<K, V> driver, long lifeNanos) {
-        this.context = context;
-        this.driver = driver;
+    StoredEntries(MapCodecs<K, V> codecs, Calls<MapEngine<K, V>> calls, long lifeNanos) {
+        this.codecs = codecs;
+        this.calls = calls;
         this.lifeNanos = lifeNanos;
-        codec = context.codecs().values();
-        keys = new Equality<>(context.codecs().keys());
+        codec = codecs.values();
+        keys = new Equality<>(codecs.keys());
         values = new Equality<>(codec);
     }
 
@@ -50,11 +54,20 @@ final class StoredEntries<K, V> implements Iterable<MapEntry<K, V>> {
 
     @Override
     public Iterator<MapEntry<K, V>> iterator() {
-        return new MapIterator<>(this, new MapScan<>(context));
+        return new MapIterator<>(this, scan());
+    }
+
+    /// Starts a scan, and returns the source of its groups.
+    private Supplier<List<MapScan.Found<K, V>>> scan() {
+        Pinned<MapEngine<K, V>> map = new Pinned<>(calls);
+        Map<MapRoot, MapScan<K, V>> scans = HashMap.newHashMap(1);
+        // The first step may re-create the map, whose shape may then be another.
+        return () -> map.call(engine -> scans.computeIfAbsent(engine.context().root(), _ -> new MapScan<>(engine.context()))
+                .next(engine.context().memory()));
     }
 
     private Change<V> run(String name, Stored<K> key, Change<V> change) {
-        return driver.run(name, key.value(), change.at(key));
+        return calls.call(map -> map.driver().run(name, key.value(), change.at(key)));
     }
 
     /// Writes `value` and returns it as it is stored.
@@ -101,7 +114,7 @@ final class StoredEntries<K, V> implements Iterable<MapEntry<K, V>> {
     }
 
     private boolean hasSameCodecs(MapEntry<?, ?> entry) {
-        return entry.source().context.codecs().equals(context.codecs());
+        return entry.source().codecs.equals(codecs);
     }
 
     boolean containsValue(Object value) {
@@ -150,17 +163,18 @@ final class StoredEntries<K, V> implements Iterable<MapEntry<K, V>> {
             Change<V> change = Change.replace(codec, entry.storedValue()::hasBytes, replacement.apply(entry.getValue()), lifeNanos);
             if (!run("replaceAll", key, change).hasChanged()) {
                 // Another writer came first. The driver retries from the current value until the timeout.
-                driver.run("replaceAll", key.value(), new Remapping<V>(codec, value -> replacement.apply(value), null, lifeNanos).at(key));
+                Remapping<V> remapping = new Remapping<V>(codec, value -> replacement.apply(value), null, lifeNanos).at(key);
+                calls.run(map -> map.driver().run("replaceAll", key.value(), remapping));
             }
             bulk.note(true);
         }));
     }
 
     void clear() {
-        MapScan<K, V> scan = new MapScan<>(context);
-        MapBatch<K, V> batch = new MapBatch<>(driver, codec, lifeNanos);
+        Supplier<List<MapScan.Found<K, V>>> scan = scan();
+        MapBatch<K, V> batch = new MapBatch<>(calls, codec, lifeNanos);
         BulkChange.run(bulk -> {
-            for (List<MapScan.Found<K, V>> group = scan.next(); !group.isEmpty(); group = scan.next()) {
+            for (List<MapScan.Found<K, V>> group = scan.get(); !group.isEmpty(); group = scan.get()) {
                 group.forEach(found -> batch.deleteStored(found.key()));
                 batch.execute("clear");
                 bulk.note(true);

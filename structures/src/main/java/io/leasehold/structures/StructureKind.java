@@ -3,15 +3,22 @@ package io.leasehold.structures;
 import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.Lease;
+import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.LeaseExpiredException;
 import io.leasehold.lease.NoSuchNameException;
+import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.RemoteHeap;
 import io.leasehold.lease.Session;
+import io.leasehold.structures.internal.handle.Calls;
+import io.leasehold.structures.internal.handle.Engine;
+import io.leasehold.structures.internal.handle.Handle;
+import io.leasehold.structures.internal.handle.Origin;
+import io.leasehold.structures.internal.handle.Outage;
+import io.leasehold.structures.internal.handle.Recreating;
 import io.leasehold.structures.internal.map.layout.MapRoot;
 import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.memory.RetryBudget;
 import io.leasehold.structures.internal.memory.leased.LeaseTerms;
-import io.leasehold.structures.internal.memory.leased.LeasedMemory;
 import io.leasehold.structures.internal.memory.leased.SpreadMemory;
 import io.leasehold.structures.internal.memory.leased.SystemSources;
 import io.leasehold.structures.internal.queue.layout.QueueShape;
@@ -21,7 +28,11 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.Locale;
 import java.util.Set;
+import java.util.concurrent.CancellationException;
+import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /// The kinds of structure that share the names of heaps. A kind opens and destroys its own structures, and no others.
@@ -45,25 +56,72 @@ enum StructureKind {
 
     /// Opens the structure `name`, or creates it. If another client destroys it meanwhile, this starts over.
     ///
-    /// @param rootBytes the length of a new root; one that exists may be shorter
-    /// @param handle makes the handle, which owns the memory
-    <T> T open(Session session, String name, long rootBytes, Protection protection, Duration timeout, Function<Memory, T> handle) {
-        RetryBudget budget = new RetryBudget(SystemSources.NANOS, "opening " + noun() + " '" + name + "'", timeout);
+    /// @param rootBytes the length of a new root, by whether the node allows a structure to upgrade its format; one that exists may be
+    ///        shorter
+    /// @param engine reads or creates the root
+    <E extends Engine<E>> Calls<E> open(Opening opening, ToLongFunction<Boolean> rootBytes, Function<Memory, E> engine) {
+        Supplier<Handle<E>> open = () -> reconnecting(opening.session(), opening.name(), opening.timeout(), true,
+                now -> open(opening, now, rootBytes.applyAsLong((now.isOfCluster() ? now.on(0) : now).offersUpkeep()), engine));
+        return opening.recreates() ? new Recreating<>(open, lost -> discard(opening, lost.heapName())) : open.get();
+    }
+
+    /// What all kinds of structure are opened with.
+    ///
+    /// @param recreates whether the handle opens the name again when the structure is gone
+    record Opening(Session session, String name, Protection protection, Duration timeout, boolean recreates) {
+    }
+
+    private <E extends Engine<E>> Handle<E> open(Opening opening, Session now, long rootBytes, Function<Memory, E> engine) {
+        RetryBudget budget = new RetryBudget(SystemSources.NANOS, "opening " + noun() + " '" + opening.name() + "'", opening.timeout());
         while (true) {
             try {
-                RemoteHeap heap = openHeap(session, name, rootBytes);
-                Memory memory = session.isOfCluster() ? SpreadMemory.on(session, heap, protection, terms)
-                        : LeasedMemory.on(session, heap, protection, terms);
-                try {
-                    return handle.apply(memory);
-                } catch (RuntimeException e) {
-                    memory.close();
-                    throw e;
-                }
+                Origin origin = new Origin(opening.session(), openHeap(now, opening.name(), rootBytes), opening.protection(), terms);
+                return Handle.open(opening.name(), origin, opening.timeout(), engine);
             } catch (NoSuchNameException e) {
                 budget.retry("open", e);
             }
         }
+    }
+
+    /// Applies `step` to a session that is open, and waits for one up to `timeout`.
+    ///
+    /// @param isIdempotent whether a step that is in doubt may run again
+    private static <T> T reconnecting(Session session, String name, Duration timeout, boolean isIdempotent, Function<Session, T> step) {
+        Outage outage = new Outage(name, timeout);
+        while (true) {
+            try {
+                return step.apply(session.successor(Duration.ZERO));
+            } catch (OutcomeUnknownException e) {
+                if (!isIdempotent || outage.isOver()) {
+                    throw e;
+                }
+            } catch (LeaseException e) {
+                // These steps renew their own leases, so only the end of a session lets an expiry through.
+                outage.sitOut(e, true, true);
+            }
+        }
+    }
+
+    /// Destroys what is left of a cluster's structure that has lost a node, unless the name means another one by now.
+    private void discard(Opening opening, String heapName) {
+        if (opening.session().isOfCluster()) {
+            try {
+                destroy(opening.session(), opening.name(), opening.timeout(), heap -> {
+                    if (!heap.name().equals(heapName)) {
+                        throw new CancellationException();
+                    }
+                });
+            } catch (NoSuchNameException | CancellationException _) {
+                // Another client was faster.
+            }
+        }
+    }
+
+    private static void destroy(Session session, String name, Duration timeout, Consumer<RemoteHeap> check) {
+        reconnecting(session, name, timeout, false, now -> {
+            now.destroyHeap(name, check);
+            return now;
+        });
     }
 
     private RemoteHeap openHeap(Session session, String name, long rootBytes) {
@@ -82,7 +140,7 @@ enum StructureKind {
     ///
     /// @throws IllegalArgumentException if it is of another kind
     void destroy(Session session, String name) {
-        session.destroyHeap(name, heap -> {
+        destroy(session, name, MapOptions.defaults().timeout(), heap -> {
             StructureKind found = of(firstWord(heap), heap.rootBytes() - trailerBytes(session));
             if (found != null && found != this) {
                 throw new IllegalArgumentException("'" + name + "' is a " + found.noun() + ", not a " + noun() + "; nothing was destroyed");

@@ -10,6 +10,10 @@ import io.leasehold.lease.NodeUsage;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.rdma.MemcachedConf;
+import io.leasehold.structures.internal.memory.Memory;
+import io.leasehold.structures.internal.memory.leased.HeapEvents;
+import io.leasehold.structures.internal.memory.leased.LeaseTerms;
+import io.leasehold.structures.internal.memory.leased.SpreadMemory;
 import io.leasehold.testkit.Await;
 import io.leasehold.testsupport.Jvm;
 import io.leasehold.testsupport.Memcached;
@@ -22,6 +26,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -80,7 +85,7 @@ final class ClusterDeathTest {
     }
 
     private static List<Integer> nodesInUse(Session session) {
-        return session.usage().stream().filter(usage -> usage.heapBytes() > 100_000).map(NodeUsage::node).toList();
+        return session.usage().stream().filter(usage -> usage.heapBytes() > 30_000).map(NodeUsage::node).toList();
     }
 
     private void kill(int node) throws InterruptedException {
@@ -96,6 +101,16 @@ final class ClusterDeathTest {
 
     private static RemoteHashMap<Long, String> map(Session session) {
         return RemoteHashMap.open(session, "m", Codec.LONG, Codec.UTF_8, MAP);
+    }
+
+    /// A map that reports each failure at once. A handle would wait for the dead node, which [ReconnectingTest] checks.
+    private static RemoteHashMap<Long, String> mapWithoutRetries(Session session) {
+        map(session).close();
+        return RemoteHashMap.on(memory(session, "m", LeaseTerms.DEFAULT), "m", Codec.LONG, Codec.UTF_8, MAP);
+    }
+
+    private static Memory memory(Session session, String name, LeaseTerms terms) {
+        return new SpreadMemory(session, session.openHeap(name), Protection.STRUCTURE, terms, new AtomicLong(), HeapEvents.IGNORED);
     }
 
     /// The node that has the root.
@@ -127,7 +142,7 @@ final class ClusterDeathTest {
 
     @Test
     void withANodeDeadTheRestOfAMapGoesOn_andItCanBeMadeAnew() throws Exception {
-        try (Session session = session(); RemoteHashMap<Long, String> map = map(session)) {
+        try (Session session = session(); RemoteHashMap<Long, String> map = mapWithoutRetries(session)) {
             for (long key = 0; key < KEYS; key++) {
                 map.put(key, "value " + key);
             }
@@ -164,7 +179,7 @@ final class ClusterDeathTest {
     @Test
     void whoseRootIsLostIsMadeAnewByWhoeverOpensIt() throws Exception {
         int root;
-        try (Session session = session(); RemoteHashMap<Long, String> map = map(session)) {
+        try (Session session = session(); RemoteHashMap<Long, String> map = mapWithoutRetries(session)) {
             for (long key = 0; key < KEYS; key++) {
                 map.put(key, "value " + key);
             }
@@ -187,9 +202,10 @@ final class ClusterDeathTest {
     @Test
     void aQueueFailsWhereItsSegmentIsLost_andCanBeMadeAnew() throws Exception {
         QueueOptions options = QueueOptions.unbounded().withSlotsPerSegment(32).withTimeout(NEVER);
-        try (Session session = session(); RemoteQueue<Long> queue = RemoteQueue.open(session, "q", Codec.LONG, options)) {
+        try (Session session = session(); RemoteQueue<Long> producer = RemoteQueue.open(session, "q", Codec.LONG, options);
+                RemoteQueue<Long> queue = RemoteQueue.on(memory(session, "q", LeaseTerms.PASSING), "q", Codec.LONG, options, true)) {
             for (long i = 0; i < 600; i++) {
-                queue.add(i);
+                producer.add(i);
             }
             int root = session.openHeap("q", 0).root().node();
             int victim = root == 0 ? 1 : 3 - root;

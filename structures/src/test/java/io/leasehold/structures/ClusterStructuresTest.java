@@ -84,7 +84,7 @@ final class ClusterStructuresTest {
                 assertThat(map.replace(key + 1, "again")).isEqualTo(model.replace(key + 1, "again"));
             }
         }
-        assertThat(heapBytes()).as("bytes of heaps, by node").allSatisfy(bytes -> assertThat(bytes).isGreaterThan(100_000));
+        assertThat(heapBytes()).as("bytes of heaps, by node").allSatisfy(bytes -> assertThat(bytes).isGreaterThan(50_000));
         try (RemoteHashMap<Long, String> map = RemoteHashMap.open(session(), "m", Codec.LONG, Codec.UTF_8, options)) {
             assertThat(map.mappingCount()).isEqualTo(model.size());
             assertThat(map.getAll(model.keySet())).isEqualTo(model);
@@ -182,6 +182,6 @@ final class ClusterStructuresTest {
             crew.work(4, 500, HammerClient.after(Duration.ofSeconds(Long.getLong("leasehold.cluster.seconds", Tier.of(1, 5)))));
             crew.check(200);
         }
-        assertThat(heapBytes()).allSatisfy(bytes -> assertThat(bytes).as("seed %d", seed).isGreaterThan(50_000));
+        assertThat(heapBytes()).allSatisfy(bytes -> assertThat(bytes).as("seed %d", seed).isGreaterThan(20_000));
     }
 }

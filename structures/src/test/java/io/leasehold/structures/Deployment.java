@@ -13,6 +13,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.params.provider.Arguments;
 
 /// One node or a cluster in this JVM, and the sessions that a test connects to it.
 final class Deployment implements AutoCloseable {
@@ -46,6 +48,15 @@ final class Deployment implements AutoCloseable {
         SessionOptions options = SessionOptions.defaults().withDevice(DeviceOptions.soft().withLinks(link)).withPrincipal(principal);
         sessions.add(nodes.size() == 1 ? Session.connect(nodes.getFirst().address(), options) : Session.connect(cluster, options));
         return sessions.getLast();
+    }
+
+    /// One node over each link between processes, and a cluster.
+    static Stream<Arguments> shapes() {
+        return Stream.of(Arguments.of(1, Link.SHARED_MEMORY), Arguments.of(1, Link.TCP), Arguments.of(3, Link.TCP));
+    }
+
+    int leases() {
+        return nodes.stream().mapToInt(node -> node.counts().leases()).sum();
     }
 
     long heapBytes() {

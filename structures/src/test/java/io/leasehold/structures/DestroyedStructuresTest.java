@@ -9,18 +9,17 @@ import io.leasehold.lease.HeapKind;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.Session;
 import io.leasehold.rdma.Link;
-import io.leasehold.structures.internal.map.JanitorSchedule;
 import io.leasehold.structures.internal.map.layout.MapRoot;
-import io.leasehold.structures.internal.map.resize.Resizer;
-import io.leasehold.structures.internal.map.state.MapContext;
 import io.leasehold.structures.internal.memory.leased.LeaseTerms;
 import io.leasehold.structures.internal.memory.leased.LeasedMemory;
+import io.leasehold.testkit.Await;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -135,16 +134,13 @@ final class DestroyedStructuresTest {
         MapOptions options = MapOptions.defaults();
         try (Deployment deployment = new Deployment(1, Link.LOCAL)) {
             Session session = deployment.connect(WRITER);
-            MapContext<Integer, Integer> context = StructureKind.MAP.open(session, "it", MapRoot.bytes(options.maxDepth()),
-                    Protection.STRUCTURE, LONG, memory -> MapContext.open("it", memory, options, Codec.INT, Codec.INT));
-            JanitorSchedule janitor = new JanitorSchedule(context, new Resizer(context));
-            assertThat(janitor.tick()).isTrue();
+            BooleanSupplier isTicking = JanitorScheduleTest.quickTimer(
+                    LeasedMemory.open(session, "it", MapRoot.bytes(options.maxDepth()), Protection.STRUCTURE, LeaseTerms.DEFAULT));
+            assertThat(isTicking.getAsBoolean()).isTrue();
 
             RemoteHashMap.destroy(session, "it");
             map(session, options).putAll(ENTRIES, LONG);
-            janitor.checkSoon();
-
-            assertThat(janitor.tick()).isFalse();
+            Await.until(LONG, "the janitor to stop", () -> !isTicking.getAsBoolean());
         }
     }
 

@@ -7,12 +7,13 @@ import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
+import io.leasehold.structures.internal.handle.Handle;
 import io.leasehold.structures.internal.map.JanitorSchedule;
+import io.leasehold.structures.internal.map.JanitorTimer;
+import io.leasehold.structures.internal.map.MapEngine;
 import io.leasehold.structures.internal.map.layout.MapRoot;
-import io.leasehold.structures.internal.map.resize.Resizer;
 import io.leasehold.structures.internal.map.state.MapContext;
 import io.leasehold.structures.internal.memory.Memory;
-import io.leasehold.structures.internal.memory.Schedule;
 import io.leasehold.structures.internal.memory.SimulatedMemory;
 import io.leasehold.structures.internal.memory.leased.LeaseTerms;
 import io.leasehold.structures.internal.memory.leased.LeasedMemory;
@@ -21,6 +22,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -34,7 +37,8 @@ final class JanitorScheduleTest {
 
     private final MapWorld world = new MapWorld();
     private final SimulatedMemory memory = world.client();
-    private final JanitorSchedule schedule = schedule(memory);
+    private final MapEngine<String, String> map = engine(memory, MapWorld.OPTIONS);
+    private final JanitorSchedule schedule = new JanitorSchedule();
     /// It takes no part in cleaning, and so leaves no due time in the root.
     private final RemoteHashMap<String, String> writer = world.open();
 
@@ -43,15 +47,26 @@ final class JanitorScheduleTest {
         world.close();
     }
 
-    private static JanitorSchedule schedule(Memory memory) {
-        MapContext<String, String> context = MapContext.open("world", memory, MapWorld.OPTIONS, Codec.UTF_8, Codec.UTF_8);
-        return new JanitorSchedule(context, new Resizer(context));
+    private static MapEngine<String, String> engine(Memory memory, MapOptions options) {
+        return MapEngine.of(MapContext.open("world", memory, options, Codec.UTF_8, Codec.UTF_8));
+    }
+
+    /// Returns a timer that checks the map at each of its quick ticks for as long as the test asks whether it still runs.
+    static BooleanSupplier quickTimer(Memory memory) {
+        MapEngine<String, String> engine = engine(memory, MapWorld.OPTIONS.withJanitorPause(Duration.ofMillis(1)));
+        JanitorTimer<String, String> timer = new JanitorTimer<>(Handle.on("world", memory, engine));
+        return () -> {
+            timer.checkSoon();
+            return timer.isTicking();
+        };
     }
 
     private void tick(int times) {
         for (int i = 0; i < times; i++) {
             world.node.schedule.step(TimeUnit.SECONDS.toNanos(1));
-            assertThat(schedule.tick()).isTrue();
+            if (schedule.tick(map.context())) {
+                schedule.work(map);
+            }
         }
     }
 
@@ -116,24 +131,26 @@ final class JanitorScheduleTest {
 
     @Test
     void theScheduleSurvivesAnOutageOfAnyLength() {
-        Schedule.Hook outage = (_, _, _) -> {
+        BooleanSupplier isTicking = quickTimer(memory);
+        AtomicInteger attempts = new AtomicInteger();
+        memory.hook((_, _, _) -> {
+            if (attempts.incrementAndGet() > 100) {
+                throw new IllegalStateException("the session is closed");
+            }
             throw NodeUnavailableException.of("the link is down", null);
-        };
-        memory.hook(outage);
-        tick(100);
-        world.node.schedule.step(TimeUnit.HOURS.toNanos(1));
-        schedule.checkSoon();
-        assertThat(schedule.tick()).isTrue();
+        });
+        Await.until(Duration.ofSeconds(30), "the timer to stop", () -> !isTicking.getAsBoolean());
+        assertThat(attempts).hasValue(101);
     }
 
     @Test
     void theScheduleEndsWithItsSession() {
         try (MemoryNode node = MemoryNode.start(NodeOptions.ofMemory(64 << 20))) {
-            JanitorSchedule orphan;
+            BooleanSupplier isTicking;
             try (Session session = Session.connect(node.address(), SessionOptions.defaults())) {
-                orphan = schedule(LeasedMemory.open(session, "map", MapRoot.bytes(8), Protection.STRUCTURE, LeaseTerms.DEFAULT));
+                isTicking = quickTimer(LeasedMemory.open(session, "map", MapRoot.bytes(8), Protection.STRUCTURE, LeaseTerms.DEFAULT));
             }
-            assertThat(orphan.tick()).isFalse();
+            Await.until(Duration.ofSeconds(30), "the timer to stop", () -> !isTicking.getAsBoolean());
         }
     }
 }

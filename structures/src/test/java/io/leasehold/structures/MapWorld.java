@@ -163,7 +163,7 @@ final class MapWorld implements AutoCloseable {
 
     private static List<Long> subtables(Access access, MapRoot root) {
         long depth = read(access, root.depthAddress(), Long.BYTES).get(ValueLayout.JAVA_LONG, 0);
-        MemorySegment entries = read(access, root.entryAddress(0), Long.BYTES << depth);
+        MemorySegment entries = read(access, MapRoot.entryAddress(root.depthAddress(), 0), Long.BYTES << depth);
         List<Long> subtables = new ArrayList<>();
         for (int i = 0; i < 1 << depth; i++) {
             long subtable = MapRoot.entrySubtable(entries.getAtIndex(ValueLayout.JAVA_LONG, i));

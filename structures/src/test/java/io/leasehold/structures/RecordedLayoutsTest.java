@@ -87,6 +87,16 @@ final class RecordedLayoutsTest {
         assertWord(QueueSlot.hold(QueueSlot.TAKEN, 5, 0x1234), "8140000000001234");
     }
 
+    /// These are newer than the release.
+    @Test
+    void theWordsOfTheUpgradedFormatsKeepTheirBits() {
+        assertWord(MapRoot.UPGRADED_MAGIC, "4c484d4150000004");
+        assertWord(MapRoot.moved(0x1240), "8000000000000049");
+        assertWord(QueueShape.UPGRADED_FORMAT, "4c48515545554505");
+        assertWord(QueueSlot.run(5, (64 << 20) + 64, 1), "0800800100000005");
+        assertThat(QueueSlot.lengthBytes(0x0800800100000005L)).isEqualTo((64 << 20) + 64);
+    }
+
     @Test
     void theRootWordsThatAreZeroInTheImagesKeepTheirOffsets() {
         assertThat(List.of(MapRoot.JANITOR_OFFSET, MapRoot.DEPTH_OFFSET)).containsExactly(192, 1280);

@@ -374,8 +374,8 @@ class RemoteHashMapFaultsTest {
         IntStream.range(0, 2000).forEach(i -> assertThat(old.get("key " + i)).isEqualTo("value " + i));
 
         List<WatchedMemory.Read> ofDirectory = memory.reads().stream()
-                .filter(read -> read.kind() == HeapKind.INDEX && read.address() >= root.entryAddress(0)
-                        && read.address() < root.entryAddress(1L << root.maxDepth()))
+                .filter(read -> read.kind() == HeapKind.INDEX && read.address() >= MapRoot.entryAddress(root.depthAddress(), 0)
+                        && read.address() < MapRoot.entryAddress(root.depthAddress(), 1L << root.maxDepth()))
                 .toList();
         assertThat(ofDirectory).isNotEmpty().allMatch(read -> read.lengthBytes() <= Directory.RANGE * Long.BYTES);
         assertThat(ofDirectory.size()).isLessThan(2 * world.subtables().size());

@@ -307,8 +307,8 @@ class RemoteHashMapTest {
     void refusesKeysAndValuesThatAreTooLong() {
         assertThatThrownBy(() -> map.put("k".repeat((1 << 16) + 1), "")).isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("65537").hasMessageContaining("65536");
-        assertThatThrownBy(() -> map.put("key", "v".repeat((1 << 20) + 1))).isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("1048577").hasMessageContaining("1048576");
+        assertThatThrownBy(() -> map.put("key", "v".repeat((64 << 20) + 1))).isInstanceOf(IllegalArgumentException.class)
+                .hasMessageContaining("67108865").hasMessageContaining("67108864");
         map.put("k".repeat(1 << 16), "v".repeat(1 << 20));
         assertThat(world.open().get("k".repeat(1 << 16))).hasSize(1 << 20);
         assertThat(map.get("")).isNull();

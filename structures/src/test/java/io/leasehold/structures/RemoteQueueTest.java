@@ -174,8 +174,8 @@ final class RemoteQueueTest {
             java.util.Arrays.fill(element, (byte) length);
             assertThat(queue.remove()).isEqualTo(element);
         }
-        assertThatThrownBy(() -> queue.add(new byte[(1 << 20) + 1])).isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("1048577").hasMessageContaining("1048576");
+        assertThatThrownBy(() -> queue.add(new byte[(64 << 20) + 1])).isInstanceOf(IllegalArgumentException.class)
+                .hasMessageContaining("67108865").hasMessageContaining("67108864");
     }
 
     @Test

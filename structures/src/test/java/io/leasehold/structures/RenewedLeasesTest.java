@@ -10,6 +10,7 @@ import io.leasehold.lease.SessionOptions;
 import io.leasehold.structures.internal.map.MapDriver;
 import io.leasehold.structures.internal.map.layout.MapRoot;
 import io.leasehold.structures.internal.memory.WatchedMemory;
+import io.leasehold.structures.internal.memory.leased.HeapEvents;
 import io.leasehold.structures.internal.memory.leased.LeaseTerms;
 import io.leasehold.structures.internal.memory.leased.LeasedMemory;
 import io.leasehold.structures.internal.memory.leased.SystemSources;
@@ -29,7 +30,8 @@ final class RenewedLeasesTest {
 
     private LeasedMemory memory(Session session, MapOptions options) {
         return new LeasedMemory(session, session.openHeap("map", MapRoot.bytes(options.maxDepth())), options.protection(),
-                LeaseTerms.DEFAULT, () -> SystemSources.NANOS.getAsLong() + aheadNanos.get(), SystemSources.RANDOM, grants);
+                LeaseTerms.DEFAULT, () -> SystemSources.NANOS.getAsLong() + aheadNanos.get(), SystemSources.RANDOM, grants,
+                HeapEvents.IGNORED, null);
     }
 
     @Test

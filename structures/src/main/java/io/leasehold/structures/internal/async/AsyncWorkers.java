@@ -1,16 +1,13 @@
 package io.leasehold.structures.internal.async;
 
-import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.structures.internal.async.OperationFuture.Kind;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -31,13 +28,13 @@ public final class AsyncWorkers implements AutoCloseable {
     private static final long IDLE_SECONDS = 5;
     private static final long WAIT_NANOS_MIN = 20_000;
     private static final long WAIT_NANOS_MAX = 2_000_000;
+    private static final long SPIN_NANOS_MAX = 300_000;
 
     private final String name;
     private final LongSupplier clock;
     private final ScheduledThreadPoolExecutor threads;
     private final Set<Operation<?>> pending = ConcurrentHashMap.newKeySet();
     private final AtomicInteger count = new AtomicInteger();
-    private final CountDownLatch closed = new CountDownLatch(1);
 
     /// @param name the structure's, for threads and messages
     /// @param clock `Memory.clock()` of the structure
@@ -55,18 +52,18 @@ public final class AsyncWorkers implements AutoCloseable {
     /// The future fails with [RejectedExecutionException] if [#PENDING_MAX] operations are pending, and with
     /// [IllegalStateException] if the structure is closed before the operation has begun.
     public <T extends @Nullable Object> CompletableFuture<T> run(Supplier<? extends T> operation) {
-        return write(operation, 0, null);
+        return write(operation, 0, null, null);
     }
 
     /// As [#run], for an operation that changes nothing.
     public <T extends @Nullable Object> CompletableFuture<T> read(Supplier<? extends T> operation) {
-        return submit(new Operation<>(Kind.READ, operation, 0, null, _ -> { }));
+        return submit(new Operation<>(Kind.READ, operation, 0, null, _ -> { }, null));
     }
 
     /// As [#attempt], for an operation that takes no elements.
     public <T extends @Nullable Object> CompletableFuture<T> write(Supplier<? extends T> attempt, long timeoutNanos,
-            @Nullable T otherwise) {
-        return submit(new Operation<>(Kind.WRITE, attempt, timeoutNanos, otherwise, _ -> { }));
+            @Nullable T otherwise, @Nullable Waiters waiters) {
+        return submit(new Operation<>(Kind.WRITE, attempt, timeoutNanos, otherwise, _ -> { }, waiters));
     }
 
     /// Runs `attempt` until it returns something other than `null`, and completes with that, or with `otherwise` when
@@ -76,18 +73,13 @@ public final class AsyncWorkers implements AutoCloseable {
     ///     (`obtrudeValue`, `completeAsync`)
     public <T extends @Nullable Object> CompletableFuture<T> attempt(Supplier<? extends T> attempt, long timeoutNanos,
             @Nullable T otherwise, Consumer<? super T> undelivered) {
-        return submit(new Operation<>(Kind.TAKE, attempt, timeoutNanos, otherwise, undelivered));
+        return attempt(attempt, timeoutNanos, otherwise, undelivered, null);
     }
 
-    /// Runs `task` again and again, with a pause in between, until it returns `false` or the structure is closed.
-    public void repeat(BooleanSupplier task, long pauseNanos) {
-        // The pool would start another thread at each repetition.
-        threads.getThreadFactory().newThread(() -> {
-            boolean more = true;
-            while (more && !Uninterruptibles.awaitUninterruptibly(closed, pauseNanos, TimeUnit.NANOSECONDS)) {
-                more = task.getAsBoolean();
-            }
-        }).start();
+    /// As the other form, but after a few quick attempts the operation waits among `waiters` instead of polling.
+    public <T extends @Nullable Object> CompletableFuture<T> attempt(Supplier<? extends T> attempt, long timeoutNanos,
+            @Nullable T otherwise, Consumer<? super T> undelivered, @Nullable Waiters waiters) {
+        return submit(new Operation<>(Kind.TAKE, attempt, timeoutNanos, otherwise, undelivered, waiters));
     }
 
     private <T extends @Nullable Object> CompletableFuture<T> submit(Operation<T> operation) {
@@ -101,6 +93,7 @@ public final class AsyncWorkers implements AutoCloseable {
         operation.future.whenComplete((answer, failure) -> {
             pending.remove(operation);
             count.decrementAndGet();
+            operation.leave();
         });
         operation.schedule(0);
         return operation.future;
@@ -109,7 +102,6 @@ public final class AsyncWorkers implements AutoCloseable {
     /// Lets operations that are on a thread end by themselves; fails all others.
     @Override
     public void close() {
-        closed.countDown();
         threads.shutdown();
         pending.forEach(Operation::failUnlessOnThread);
     }
@@ -121,9 +113,13 @@ public final class AsyncWorkers implements AutoCloseable {
         private final long begin = clock.getAsLong();
         private final long timeoutNanos;
         private final @Nullable T otherwise;
+        private final @Nullable Waiters waiters;
         private long waitNanos = WAIT_NANOS_MIN;
+        private volatile @Nullable CompletableFuture<?> turn;
 
-        Operation(Kind kind, Supplier<? extends T> attempt, long timeoutNanos, @Nullable T otherwise, Consumer<? super T> undelivered) {
+        Operation(Kind kind, Supplier<? extends T> attempt, long timeoutNanos, @Nullable T otherwise, Consumer<? super T> undelivered,
+                @Nullable Waiters waiters) {
+            this.waiters = waiters;
             future = new OperationFuture<>(kind, timeoutNanos > 0);
             this.attempt = attempt;
             this.timeoutNanos = timeoutNanos;
@@ -158,11 +154,32 @@ public final class AsyncWorkers implements AutoCloseable {
                 }
                 long delay = Math.min(waitNanos, left);
                 waitNanos = Math.min(waitNanos * 2, WAIT_NANOS_MAX);
-                if (!future.endAttempt()) {
+                if (future.endAttempt()) {
+                    return;
+                }
+                if (waiters == null || delay < SPIN_NANOS_MAX && waiters.isEmpty() && turn == null) {
                     schedule(delay);
+                } else {
+                    awaitTurn(waiters.enqueue(left));
                 }
             } catch (Throwable e) {
                 future.fail(e);
+            }
+        }
+
+        private void awaitTurn(CompletableFuture<?> next) {
+            turn = next;
+            next.thenRun(() -> schedule(0));
+            if (future.isDone()) {
+                leave();
+            }
+        }
+
+        void leave() {
+            CompletableFuture<?> last = turn;
+            if (waiters != null && last != null) {
+                last.cancel(false);
+                waiters.leave();
             }
         }
 

@@ -41,6 +41,7 @@ public final class Change<V> implements Intent<V> {
     private @Nullable V previous;
     private boolean wasPresent;
     private Action action = Action.KEEP;
+    private boolean isDone;
 
     private Change(Kind kind, Codec<V> codec, @Nullable V value, @Nullable Predicate<MemorySegment> expected, long lifeNanos) {
         this.codec = codec;
@@ -105,6 +106,7 @@ public final class Change<V> implements Intent<V> {
         previous = null;
         wasPresent = false;
         action = Action.KEEP;
+        isDone = false;
     }
 
     /// The value before the operation; `null` if there was none, or if the operation does not read it.
@@ -117,6 +119,16 @@ public final class Change<V> implements Intent<V> {
         V taken = previous;
         previous = null;
         return taken;
+    }
+
+    @Override
+    public void done() {
+        isDone = true;
+    }
+
+    /// Whether it has its result, so that a retry of its batch must leave it out.
+    boolean isDone() {
+        return isDone;
     }
 
     /// Whether it only asks for the value.

@@ -47,6 +47,10 @@ sealed interface Intent<V> permits Change, Remapping {
 
     Action absent();
 
+    /// Notes that the operation has ended with the last action.
+    default void done() {
+    }
+
     /// The value to write, after [Action#WRITE].
     V value();
 }

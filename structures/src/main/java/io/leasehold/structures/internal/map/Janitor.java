@@ -96,23 +96,13 @@ public final class Janitor {
         long removed = 0;
         int slots = 0;
         do {
-            long suffix = suffix(cursor);
+            long suffix = SubtableReader.suffix(cursor);
             removed += retrying(budget, () -> clean(suffix, budget));
-            cursor = behindSubtable(cursor);
+            cursor = subtable.behind(cursor);
             role.writeWord(root().janitorAddress(), cursor);
             slots += context.shape().slots();
         } while (slots + context.shape().slots() <= SLOTS_PER_ROUND && cursor != 0);
         return removed;
-    }
-
-    /// The cursor is a suffix with its bits reversed: so a split divides what is ahead, and puts nothing behind.
-    private static long suffix(long cursor) {
-        return Long.reverse(cursor) >>> Long.SIZE - HashBits.DEPTH_MAX;
-    }
-
-    private long behindSubtable(long cursor) {
-        int below = HashBits.DEPTH_MAX - subtable.depth();
-        return (cursor >>> below) + 1 << below & (1L << HashBits.DEPTH_MAX) - 1;
     }
 
     /// Cleans the subtable at `cursor` without taking the role, so it writes nothing to a map in which nothing has expired.
@@ -120,8 +110,8 @@ public final class Janitor {
     /// @return the cursor of the next subtable
     long sample(long cursor) {
         RetryBudget budget = context.budget("cleaning");
-        retrying(budget, () -> clean(suffix(cursor), budget));
-        return behindSubtable(cursor);
+        retrying(budget, () -> clean(SubtableReader.suffix(cursor), budget));
+        return subtable.behind(cursor);
     }
 
     /// An idle handle holds no leases, and an access has to start over after it acquires one.
@@ -223,7 +213,7 @@ public final class Janitor {
         long sum = 0;
         for (int i = 0; i < count; i++) {
             long word = subtable.words()[positions[i]];
-            // One of unknown outcome is left: if it was removed, its block is lost until the map is destroyed.
+            // One of unknown outcome is left: if it was removed, its block is left to a sweep.
             if ((failure == null || access.executed(steps[i])) && access.previous(steps[i]) == word) {
                 memory.retire(HeapKind.DATA, SlotWord.address(word), blockBytes[i]);
                 removed[SizeCounters.counter(SlotWord.fingerprint(word))]++;

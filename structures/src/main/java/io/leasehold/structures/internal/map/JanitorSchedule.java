@@ -1,9 +1,6 @@
 package io.leasehold.structures.internal.map;
 
 import io.leasehold.lease.LeaseException;
-import io.leasehold.lease.NoSuchNameException;
-import io.leasehold.structures.internal.async.AsyncWorkers;
-import io.leasehold.structures.internal.map.resize.Resizer;
 import io.leasehold.structures.internal.map.state.MapContext;
 import io.leasehold.structures.internal.memory.StaleAccess;
 import java.lang.System.Logger;
@@ -15,15 +12,12 @@ import java.lang.System.Logger.Level;
 /// intervals, for the due time that such handles leave there. A writer may have left without setting it, so some checks also sample
 /// one subtable: the first few, those that find the number of entries changed, and every [#CHECKS_PER_SAMPLE]th.
 ///
-/// One thread at a time calls [#tick()]; the other methods are thread-safe.
+/// One thread at a time ticks; the other methods are thread-safe.
 public final class JanitorSchedule {
     public static final int TICKS_PER_CHECK_MAX = 32;
     public static final int CHECKS_PER_SAMPLE = 16;
     private static final Logger LOG = System.getLogger(JanitorSchedule.class.getName());
 
-    private final MapContext<?, ?> context;
-    private final Resizer resizer;
-    private volatile boolean isStarted;
     private volatile boolean isAnnounced;
     private volatile boolean isCheckRequested;
     private int ticksPerCheck = 1;
@@ -32,62 +26,46 @@ public final class JanitorSchedule {
     private long sampledCount;
     private long cursor;
 
-    public JanitorSchedule(MapContext<?, ?> context, Resizer resizer) {
-        this.context = context;
-        this.resizer = resizer;
-    }
-
-    /// Ticks once per janitor pause until `workers` close.
-    public void start(AsyncWorkers workers) {
-        isStarted = true;
-        workers.repeat(this::tick, context.options().janitorPause().toNanos());
-    }
-
     /// Requests a check at the next tick, because a caller reads the size, in which expired entries show.
     public void checkSoon() {
         isCheckRequested = true;
     }
 
-    /// Does the work that is due.
-    ///
-    /// @return `false` if the handle can never reach the map again
-    public boolean tick() {
-        if (!context.memory().isConnected()) {
-            return false;
-        }
-        if (context.memory().isReadOnly()) {
-            return true;
-        }
-        try {
-            if (!needsRounds() && (++ticksSinceCheck >= ticksPerCheck || isCheckRequested)) {
-                check();
-            }
-            if (needsRounds() && janitor().round() != Janitor.NOT_NOW) {
-                isAnnounced = true;
-            }
-        } catch (NoSuchNameException | IllegalStateException e) {
-            log("stops", e);
-            return false;
-        } catch (StaleAccess | LeaseException e) {
-            log("will try again", e);
-        }
-        return true;
+    /// Counts a tick, and returns whether it has work for [#work]. It needs no remote memory.
+    public boolean tick(MapContext<?, ?> context) {
+        return needsRounds(context) || ++ticksSinceCheck >= ticksPerCheck || isCheckRequested;
     }
 
-    private boolean needsRounds() {
+    /// Whether the map is known to have entries that expire.
+    public boolean needsRounds(MapContext<?, ?> context) {
         return isAnnounced || context.expiry().isInUse();
     }
 
-    private void check() {
+    /// Does the work that is due.
+    public void work(MapEngine<?, ?> map) {
+        if (!needsRounds(map.context())) {
+            check(map);
+        }
+        if (needsRounds(map.context()) && !map.context().memory().isReadOnly() && janitor(map).round() != Janitor.NOT_NOW) {
+            isAnnounced = true;
+        }
+    }
+
+    private void check(MapEngine<?, ?> map) {
         isCheckRequested = false;
         ticksSinceCheck = 0;
         ticksPerCheck = Math.min(2 * ticksPerCheck, TICKS_PER_CHECK_MAX);
-        Janitor janitor = janitor();
-        if (janitor.isAnnounced()) {
+        Janitor janitor = janitor(map);
+        boolean hasDueTime = janitor.isAnnounced();
+        // A new attachment learns that it may only read by its first lease.
+        if (map.context().memory().isReadOnly()) {
+            return;
+        }
+        if (hasDueTime) {
             isAnnounced = true;
             return;
         }
-        long count = context.counters().count(context.budget("cleaning"));
+        long count = map.context().counters().count(map.context().budget("cleaning"));
         boolean isNew = count != sampledCount || (count > 0 && ticksPerCheck < TICKS_PER_CHECK_MAX);
         if (isNew || ++checksSinceSample >= CHECKS_PER_SAMPLE) {
             cursor = janitor.sample(cursor);
@@ -96,24 +74,23 @@ public final class JanitorSchedule {
         }
     }
 
-    /// Tells the other handles of entries that expire, if this one closes before its first round.
-    public void handOver() {
-        if (isStarted && !isAnnounced && context.expiry().isInUse() && !context.memory().isReadOnly()) {
-            try {
-                janitor().announce();
-                isAnnounced = true;
-            } catch (StaleAccess | LeaseException | IllegalStateException e) {
-                log("leaves it to other handles to find the entries that expire", e);
-            }
+    /// Whether other handles may not know of the entries that expire, because this one has made no round yet.
+    public boolean needsHandOver(MapContext<?, ?> context) {
+        return !isAnnounced && context.expiry().isInUse() && !context.memory().isReadOnly();
+    }
+
+    /// Tells the other handles of entries that expire.
+    public void handOver(MapEngine<?, ?> map) {
+        try {
+            janitor(map).announce();
+            isAnnounced = true;
+        } catch (StaleAccess | LeaseException e) {
+            LOG.log(Level.DEBUG, () -> "map '" + map.context().name() + "' leaves it to other handles to find what expires", e);
         }
     }
 
     /// A janitor holds the image of a subtable, which an idle handle should not keep.
-    private Janitor janitor() {
-        return new Janitor(context, resizer);
-    }
-
-    private void log(String consequence, RuntimeException cause) {
-        LOG.log(Level.DEBUG, () -> "the janitor of map '" + context.name() + "' " + consequence, cause);
+    private static Janitor janitor(MapEngine<?, ?> map) {
+        return new Janitor(map.context(), map.resizer());
     }
 }

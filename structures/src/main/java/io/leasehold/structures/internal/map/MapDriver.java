@@ -74,11 +74,15 @@ public final class MapDriver<K, V> {
     /// remembered.
     ///
     /// All are carried out as far as they can be, whatever becomes of some; then a failure is thrown, one that is in doubt first.
+    /// Those that an earlier call has carried out are left out.
     ///
     /// @param end at most [#BATCH_KEYS] behind `first`
     public void runBatch(String name, List<K> keys, List<Change<V>> changes, int first, int end) {
-        long all = -1L >>> Long.SIZE - (end - first);
-        long gets = RememberedGets.among(changes, first, end);
+        long all = 0;
+        for (int i = first; i < end; i++) {
+            all |= changes.get(i).isDone() ? 0 : 1L << i - first;
+        }
+        long gets = RememberedGets.among(changes, first, end) & all;
         Team team = new Team(name, keys, changes, first);
         try {
             team.carryOut(RememberedGets.areWorthIt(context, Long.bitCount(gets), end - first) ? beside(team, all & ~gets, gets) : all);

@@ -98,6 +98,7 @@ final class MapOperation<K, V> {
     void prepare(K key, Intent<V> newIntent) {
         intent = newIntent;
         next = MapStep.AGAIN;
+        phase = Phase.LOCATE;
         block.begin(key, newIntent);
         hash = block.image().hash();
         tag = block.image().tag(context.locations());
@@ -401,6 +402,9 @@ final class MapOperation<K, V> {
     /// @param wasPosted whether the steps of the last phase may have been carried out
     void end(boolean normally, boolean wasPosted) {
         near.end();
+        if (intent != null && (next == MapStep.DONE || hasTakenEffect())) {
+            intent.done();
+        }
         intent = null;
         doubt = null;
         block.image().trim();

@@ -74,11 +74,11 @@ public final class MapScan<K, V> {
     }
 
     /// The next entries; none if there are no more.
-    public List<Found<K, V>> next() {
+    public List<Found<K, V>> next(Memory memory) {
         List<Found<K, V>> group = new ArrayList<>(GROUP);
         RetryBudget budget = context.budget("iteration");
         while (group.isEmpty() && !ahead.isEmpty()) {
-            try (Access access = since == null ? context.memory().access() : context.memory().access(since)) {
+            try (Access access = since == null ? memory.access() : memory.access(since)) {
                 if (since == null) {
                     readSubtable(access, budget);
                 }
@@ -122,7 +122,9 @@ public final class MapScan<K, V> {
         // Whole fingerprints: one at least, however many entries have it.
         do {
             for (int i = starts[end]; i < starts[end + 1]; i++) {
-                bytes += SlotWord.units(words[order[i]]) * Memory.GRANULE;
+                // A large block may have any length, and the group holds all its values at once.
+                int units = SlotWord.units(words[order[i]]);
+                bytes += units == SlotWord.LARGE ? GROUP_BYTES_MAX : units * Memory.GRANULE;
             }
             end++;
         } while (end < FINGERPRINTS && starts[end] - first < patience && bytes < GROUP_BYTES_MAX);

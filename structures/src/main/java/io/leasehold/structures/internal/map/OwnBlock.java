@@ -6,6 +6,7 @@ import io.leasehold.structures.internal.map.layout.SlotWord;
 import io.leasehold.structures.internal.map.state.ExpiryClock;
 import io.leasehold.structures.internal.map.state.MapContext;
 import io.leasehold.structures.internal.memory.Access;
+import io.leasehold.structures.internal.memory.FormatUpgrade;
 import io.leasehold.structures.internal.memory.Memory;
 import java.lang.foreign.MemorySegment;
 
@@ -16,6 +17,7 @@ final class OwnBlock<K, V> {
 
     private final Memory memory;
     private final ExpiryClock expiry;
+    private final FormatUpgrade upgrade;
     private final BlockImage<K, V> image;
     private long address;
     private int lengthBytes;
@@ -29,6 +31,7 @@ final class OwnBlock<K, V> {
     OwnBlock(MapContext<K, V> context) {
         memory = context.memory();
         expiry = context.expiry();
+        upgrade = context.upgrade();
         image = new BlockImage<>(context.codecs(), context.hasher());
     }
 
@@ -73,6 +76,7 @@ final class OwnBlock<K, V> {
 
     private void allocate() {
         lengthBytes = image.blockBytes();
+        upgrade.requireFor(memory, lengthBytes - image.keyEnd());
         address = memory.allocate(HeapKind.DATA, lengthBytes, near);
         isWritten = false;
         wasReferred = false;

@@ -1,6 +1,7 @@
 package io.leasehold.structures.internal.map;
 
 import io.leasehold.lease.HeapKind;
+import io.leasehold.structures.internal.map.layout.HashBits;
 import io.leasehold.structures.internal.map.layout.HeaderWord;
 import io.leasehold.structures.internal.map.layout.SlotWord;
 import io.leasehold.structures.internal.map.layout.SubtableShape;
@@ -55,6 +56,17 @@ final class SubtableReader {
             }
         }
         return true;
+    }
+
+    /// The cursor is a suffix with its bits reversed: so a split divides what is ahead, and puts nothing behind.
+    static long suffix(long cursor) {
+        return Long.reverse(cursor) >>> Long.SIZE - HashBits.DEPTH_MAX;
+    }
+
+    /// The cursor behind the subtable that was read last, at `cursor`; 0 after the last subtable.
+    long behind(long cursor) {
+        int below = HashBits.DEPTH_MAX - depth();
+        return (cursor >>> below) + 1 << below & (1L << HashBits.DEPTH_MAX) - 1;
     }
 
     /// The words of the subtable that was read last; changed by the next reading.

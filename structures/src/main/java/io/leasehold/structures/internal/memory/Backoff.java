@@ -11,6 +11,8 @@ public final class Backoff {
     /// Bounds how late a waiter sees what it waits for.
     static final long NANOS_MAX = 1_000_000;
 
+    private static final int SPIN_PAUSES = 5;
+
     private final Memory memory;
     private int rounds;
 
@@ -24,9 +26,14 @@ public final class Backoff {
     }
 
     /// Returns a random wait in the upper half of a bound that starts at `firstNanos` and doubles up to `limitNanos`.
-    static long nanos(RandomGenerator random, int doublings, long firstNanos, long limitNanos) {
+    public static long nanos(RandomGenerator random, int doublings, long firstNanos, long limitNanos) {
         long bound = Math.min(limitNanos, firstNanos << Math.min(doublings, 20));
         return bound / 2 + random.nextLong(bound / 2 + 1);
+    }
+
+    /// Whether the pauses so far add up to about half a millisecond, after which waiting at the node costs less than polling.
+    public boolean hasSpun() {
+        return rounds >= EAGER + SPIN_PAUSES;
     }
 
     /// Waits, but not much longer than `atMostNanos`.

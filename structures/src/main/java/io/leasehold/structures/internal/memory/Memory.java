@@ -34,7 +34,7 @@ public interface Memory extends AutoCloseable {
     /// The length of the root in bytes.
     long rootBytes();
 
-    /// Whether the session at the root's node is open. Once it has ended, the structure cannot be reached again.
+    /// Whether all sessions that it has used are open. Once one has ended, only another memory reaches that node.
     default boolean isConnected() {
         return true;
     }
@@ -55,6 +55,11 @@ public interface Memory extends AutoCloseable {
     ///
     /// @throws io.leasehold.lease.NoSuchNameException if an earlier operation found the structure destroyed
     default void requireNotDestroyed() {
+    }
+
+    /// Whether a 0.1.0 client may be using the structure, which must then keep its format. It may ask the node.
+    default boolean hasReleasedUsers() {
+        return false;
     }
 
     /// Borrows the means of one operation of a structure; close gives it back.

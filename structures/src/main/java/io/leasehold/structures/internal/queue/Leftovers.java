@@ -26,9 +26,9 @@ final class Leftovers {
     private final long visibilityNanos;
     private final ReentrantLock lock = new ReentrantLock();
     /// Claims, and when this observer saw them first.
-    private Map<ElementPlace, Long> seen = new HashMap<>();
+    private volatile Map<ElementPlace, Long> seen = new HashMap<>();
     /// Segments with nothing left to claim for the first time: which of their elements are not TAKEN.
-    private Map<Long, Window> windows = new HashMap<>();
+    private volatile Map<Long, Window> windows = new HashMap<>();
     private final ArrayDeque<ElementPlace> due = new ArrayDeque<>();
     private long searchedNanos;
     private long releasedThen;
@@ -41,6 +41,13 @@ final class Leftovers {
         this.segments = segments;
         visibilityNanos = segments.shape.visibilityNanos();
         searchedNanos = segments.memory.clock().getAsLong();
+    }
+
+    /// Takes over what an observer on an earlier memory has seen, so that an idle handle does not restart the visibility timeouts.
+    void continueFrom(Leftovers previous) {
+        seen = previous.seen;
+        windows = previous.windows;
+        searchedNanos -= visibilityNanos;
     }
 
     /// Elements that may be handed out again, oldest first.

@@ -2,6 +2,7 @@ package io.leasehold.structures.internal.queue;
 
 import io.leasehold.lease.HeapKind;
 import io.leasehold.structures.internal.memory.Access;
+import io.leasehold.structures.internal.memory.FormatUpgrade;
 import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.queue.layout.QueueSlot;
 import io.leasehold.structures.internal.queue.layout.RunBlocks;
@@ -14,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 public final class Outgoing<E> {
     private final Memory memory;
     private final RunBlocks<E> blocks;
+    private final FormatUpgrade upgrade;
     private final List<? extends E> elements;
     private int published;
     /// Of the next elements.
@@ -25,7 +27,8 @@ public final class Outgoing<E> {
     private int position;
 
     /// @throws IllegalArgumentException if one of the first elements cannot be encoded
-    public Outgoing(Memory memory, RunBlocks<E> blocks, List<? extends E> elements) {
+    Outgoing(Memory memory, RunBlocks<E> blocks, FormatUpgrade upgrade, List<? extends E> elements) {
+        this.upgrade = upgrade;
         this.memory = memory;
         this.blocks = blocks;
         this.elements = elements;
@@ -36,6 +39,7 @@ public final class Outgoing<E> {
 
     private MemorySegment encode(int most) {
         MemorySegment fresh = blocks.encode(elements.subList(published, published + Math.min(Math.min(most, left()), QueueSlot.RUN_MAX)));
+        upgrade.requireFor(memory, RunBlocks.firstBytes(fresh));
         image = fresh;
         count = RunBlocks.count(fresh);
         return fresh;

@@ -9,10 +9,13 @@ import io.leasehold.structures.internal.queue.layout.ElementPlace;
 import io.leasehold.structures.internal.queue.layout.QueueShape;
 import io.leasehold.structures.internal.queue.layout.QueueSlot;
 import io.leasehold.structures.internal.queue.layout.RunBlocks;
+import io.leasehold.structures.internal.queue.layout.SegmentLayout;
 import io.leasehold.structures.internal.queue.layout.SlotPage;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
@@ -68,6 +71,28 @@ public final class QueueHead<E> {
         this.timeoutNanos = timeoutNanos;
         memory = segments.memory;
         turns = new Turns(segments, QueueShape.TAKING_AT, timeoutNanos);
+    }
+
+    void continueFrom(QueueHead<E> previous) {
+        cursor = previous.cursor;
+        released = previous.released;
+    }
+
+    /// The words, with their values as last seen, of which one changes when an element comes; none if the queue was not seen empty.
+    Map<Long, Long> vacancy() {
+        Cursor at = cursor;
+        boolean isAtEnd = at.position >= segments.slots();
+        if (at.segment == 0 || !isAtEnd && (at.page == null || at.position >= at.page.end || at.page.runAt(at.position) >= 0)) {
+            return Map.of();
+        }
+        Map<Long, Long> words = new HashMap<>();
+        words.put(isAtEnd ? segments.layout.next(at.segment) : segments.layout.run(at.segment, at.position), 0L);
+        // Another segment may lie there by the time that the node compares.
+        words.put(segments.layout.serialAddress(at.segment), SegmentLayout.serial(at.segment));
+        if (segments.shape.isAcknowledged() && Memory.node(segments.root(0)) == Memory.node(SegmentLayout.address(at.segment))) {
+            words.put(segments.root(QueueShape.RELEASED_AT), released);
+        }
+        return words;
     }
 
     /// Takes up to `most` elements, in order: at least one, unless the queue was empty at some time during the call. With
@@ -204,14 +229,10 @@ public final class QueueHead<E> {
             SlotPage page = at.page;
             int from = page == null ? SlotPage.startWithout(at.position) : page.startFor(at.position);
             int slots = segments.addSlots(access, at.segment, from, Math.min(at.position + ahead, segments.slots()));
-            int back = segments.shape.isAcknowledged() ? segments.addRead(access, segments.root(QueueShape.RELEASED_AT)) : 0;
+            int back = addReleased(access);
             access.execute();
             SlotPage seen = new SlotPage(at.segment, from, Math.min(at.position + ahead, segments.slots()), access.data(slots));
-            if (segments.shape.isAcknowledged()) {
-                long now = Segments.word(access, back);
-                cameBack |= now != released;
-                released = now;
-            }
+            noteReleased(access, back);
             access.next();
             at = at.seen(seen, at.position);
             isFresh = true;
@@ -229,14 +250,35 @@ public final class QueueHead<E> {
         ///
         /// @return whether there is none
         private boolean moveOn(Access access) {
-            long next = segments.successor(access, at.segment);
+            int pointer = segments.addNext(access, at.segment);
+            int back = addReleased(access);
+            access.execute();
+            long next = segments.successor(access, at.segment, pointer);
+            noteReleased(access, back);
+            access.next();
             if (next == 0) {
+                if (cameBack) {
+                    takeDue();
+                }
                 return true;
             }
             segments.advanceHead(access, at.segment, next);
             at = Cursor.at(next, at.since, 0);
             isFresh = false;
             return false;
+        }
+
+        /// Every READ that can find the queue empty also reads the count of releases, or a released element would be overlooked.
+        private int addReleased(Access access) {
+            return segments.shape.isAcknowledged() ? segments.addRead(access, segments.root(QueueShape.RELEASED_AT)) : 0;
+        }
+
+        private void noteReleased(Access access, int position) {
+            if (segments.shape.isAcknowledged()) {
+                long now = Segments.word(access, position);
+                cameBack |= now != released;
+                released = now;
+            }
         }
 
         /// Up to where elements can be taken together from the cursor on, as far as `page` tells.

@@ -1,5 +1,7 @@
 package io.leasehold.structures.internal.queue;
 
+import io.leasehold.structures.internal.handle.Calls;
+import io.leasehold.structures.internal.handle.Pinned;
 import io.leasehold.structures.internal.value.Stored;
 import java.util.ArrayDeque;
 import java.util.Iterator;
@@ -10,20 +12,21 @@ import org.jspecify.annotations.Nullable;
 /// last is returned once, one that comes or goes meanwhile at most once. Holds no lease between steps. Three round trips for
 /// every 64 elements. For one thread.
 public final class QueueIterator<E> implements Iterator<E> {
-    private final QueueScan<E> scan;
+    private final Pinned<QueueEngine<E>> queue;
     private final ArrayDeque<QueueScan.Waiting<E>> ahead = new ArrayDeque<>();
     /// Where to look on; `null` at the end.
     private Segments.@Nullable Place next = new Segments.Place(0, 0);
     private QueueScan.@Nullable Waiting<E> last;
 
-    public QueueIterator(QueueScan<E> scan) {
-        this.scan = scan;
+    public QueueIterator(Calls<QueueEngine<E>> calls) {
+        queue = new Pinned<>(calls);
     }
 
     @Override
     public boolean hasNext() {
         while (ahead.isEmpty() && next != null) {
-            QueueScan.Found<E> found = scan.find(next);
+            Segments.Place from = next;
+            QueueScan.Found<E> found = queue.call(engine -> engine.scan().find(from));
             ahead.addAll(found.elements());
             next = found.next();
         }
@@ -56,6 +59,6 @@ public final class QueueIterator<E> implements Iterator<E> {
             throw new IllegalStateException("next() has not been called, or its element has been removed");
         }
         last = null;
-        return scan.remove(element.place());
+        return queue.call(engine -> engine.scan().remove(element.place()));
     }
 }

@@ -59,6 +59,10 @@ public final class QueueTail {
         turns = new Turns(segments, QueueShape.PUTTING_AT, timeoutNanos);
     }
 
+    void continueFrom(QueueTail previous) {
+        cursor = previous.cursor;
+    }
+
     /// Puts elements in order, until all are in the queue or the queue is full. Threads that share this object have their turn one
     /// after the other: they would only race with each other.
     ///

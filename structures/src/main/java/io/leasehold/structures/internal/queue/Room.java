@@ -3,6 +3,8 @@ package io.leasehold.structures.internal.queue;
 import io.leasehold.structures.internal.memory.Access;
 import io.leasehold.structures.internal.queue.layout.SegmentLayout;
 import io.leasehold.structures.internal.queue.layout.SlotPage;
+import java.util.BitSet;
+import java.util.Map;
 
 /// How many elements a bounded queue still takes. Thread-safe.
 ///
@@ -20,10 +22,16 @@ public final class Room {
     private final Segments segments;
     private final int capacity;
     private volatile Segments.Place taken = new Segments.Place(0, 0);
+    private volatile Map<Long, Long> front = Map.of();
 
     public Room(Segments segments) {
         this.segments = segments;
         capacity = segments.shape.capacity();
+    }
+
+    /// The slot of the first element that waited at the last count, with its value: whoever makes room changes it.
+    Map<Long, Long> front() {
+        return front;
     }
 
     /// Finds room behind everything before slot `end` of the segment `tail`, all of which has been put.
@@ -53,7 +61,13 @@ public final class Room {
                     // Nothing before it waits.
                     taken = new Segments.Place(segment, Math.min(page.firstLeft(from), to));
                 }
-                count += page.waiting(from).cardinality();
+                BitSet waiting = page.waiting(from);
+                if (count == 0 && !waiting.isEmpty()) {
+                    int first = waiting.nextSetBit(0);
+                    front = Map.of(segments.layout.hold(segment, first), page.hold(first), segments.layout.serialAddress(segment),
+                            SegmentLayout.serial(segment));
+                }
+                count += waiting.cardinality();
                 from = to;
             } else if (segment == tail) {
                 return count;

@@ -24,7 +24,7 @@ import java.util.function.LongConsumer;
 /// segment when none of its elements is left to take and it has a successor, `first` when `head` and `tail` are past a segment and
 /// all its elements are TAKEN. The one whose CAS moves `first` retires the segment, and with it the blocks of its elements:
 /// exactly once, since the pointer carries the serial and never has the same value again. (If it dies in between, or does not learn
-/// whether its CAS won, they are lost to the heap.) Everything else is helping: whoever finds a pointer that lags moves it on, so
+/// whether its CAS won, they are left to a sweep.) Everything else is helping: whoever finds a pointer that lags moves it on, so
 /// nobody waits for anybody.
 ///
 /// A segment is safe to touch in an [Access] that began before the segment was retired. An operation has read the pointer from
@@ -52,12 +52,26 @@ public final class Segments {
     record Place(long segment, int position) {
     }
 
-    public Segments(Memory memory, QueueShape shape) {
+    /// The same list on another memory, with the hints of `previous`.
+    Segments(Memory memory, Segments previous) {
+        this(memory, previous.shape, previous.tags);
+        isDue = previous.isDue;
+        blockedSince = previous.blockedSince;
+        examined = previous.examined;
+        taken = previous.taken;
+        leftovers.continueFrom(previous.leftovers);
+    }
+
+    Segments(Memory memory, QueueShape shape) {
+        this(memory, shape, new AtomicLong(memory.random().nextLong()));
+    }
+
+    private Segments(Memory memory, QueueShape shape, AtomicLong tags) {
+        this.tags = tags;
         this.memory = memory;
         this.shape = shape;
         layout = new SegmentLayout(shape.slots());
         leftovers = new Leftovers(this);
-        tags = new AtomicLong(memory.random().nextLong());
     }
 
     int slots() {
@@ -233,7 +247,8 @@ public final class Segments {
                 }
             }
         } catch (RuntimeException e) {
-            LOG.log(Level.WARNING, "segments were not recycled; later operations will try again", e);
+            isDue = true;
+            LOG.log(Level.DEBUG, "segments were not recycled; later operations will try again", e);
         } finally {
             recycling.unlock();
         }

@@ -31,7 +31,7 @@ public final class KeyValueBlock {
     static final int FORMAT = 2;
     public static final int HEADER_BYTES = 40;
     public static final int KEY_BYTES_MAX = 1 << 16;
-    public static final int VALUE_BYTES_MAX = 1 << 20;
+    public static final int VALUE_BYTES_MAX = 64 << 20;
 
     static final int HASH_OFFSET = 16;
     private static final int KEY_CODEC_OFFSET = 2;

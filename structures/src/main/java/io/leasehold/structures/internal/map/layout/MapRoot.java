@@ -1,5 +1,6 @@
 package io.leasehold.structures.internal.map.layout;
 
+import com.google.common.math.LongMath;
 import io.leasehold.lease.HeapKind;
 import io.leasehold.structures.MapOptions;
 import io.leasehold.structures.internal.memory.Access;
@@ -10,35 +11,44 @@ import io.leasehold.structures.internal.memory.StaleAccess;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
+import java.math.RoundingMode;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 
 /// The root of a map: what it is, how many entries it has, and the directory of its subtables.
 ///
 /// ```
-/// byte      0                8                16               20
-///          +----------------+----------------+----------------+----------------+
-///        0 | magic          | hash seed      | groups:4       | max depth:4    |
+/// byte      0                8                16          20          24
+///          +----------------+----------------+-----------+-----------+---------+
+///        0 | magic          | hash seed      | groups:4  | room:4    | limit:4 |
 ///       64 | length:4 | name of the key codec                                  |
 ///      128 | length:4 | name of the value codec                                |
 ///      192 | cursor         | due            | unused                          |
 ///      256 | 16 counters, 64 bytes apart          (fetch-and-add only)         |
 ///     1280 | depth of the directory                                            |
-///     1344 | entries: depth:8 | 0:14 | block:42,  8 bytes × 2^max depth         |
+///     1344 | entries: depth:8 | 0:14 | block:42,  8 bytes × 2^room              |
 ///          +-------------------------------------------------------------------+
 /// ```
 /// Cursor and due time are the `Janitor`'s. Everything but the counters is written under an exclusive right and read by all.
 /// The magic is written last: a root that was
 /// not finished is made again from the start by whoever comes next. The seed is 32 bits wide.
 ///
+/// The root has room for a directory of depth `room`. If `limit` is greater, a directory that outgrows the root moves once, to an INDEX
+/// block with the layout from byte 1280 on and room for depth `limit`. The root's depth word is then `1:1 | 0:21 | block:42`.
+///
 /// @param address of the root
 /// @param seed of the hash
 /// @param shape of the subtables
+/// @param rootDepth of the deepest directory that the root has room for
 /// @param maxDepth of the directory
-public record MapRoot(long address, int seed, SubtableShape shape, int maxDepth) {
+public record MapRoot(long address, int seed, SubtableShape shape, int rootDepth, int maxDepth) {
     /// "LHMAP", and the format in the lowest byte. Another format is refused. Format 2: subtables may be merged, entries
     /// expire; 3: keys are hashed by XXH3.
     public static final long MAGIC = 0x4C48_4D41_5000_0003L;
+    /// Format 4, to which a map is upgraded before its directory moves or it gets a value over 1 MiB.
+    public static final long UPGRADED_MAGIC = MAGIC + 1;
+    /// A new root has room for no deeper directory: 8 KiB, which serve about a million entries.
+    public static final int ROOT_DEPTH_MAX = 10;
     static final int KEY_CODEC_OFFSET = 64;
     static final int VALUE_CODEC_OFFSET = 128;
     public static final int JANITOR_OFFSET = 192;
@@ -53,7 +63,8 @@ public record MapRoot(long address, int seed, SubtableShape shape, int maxDepth)
     private static final int HEADER_BYTES = COUNTERS_OFFSET;
     private static final int SEED_OFFSET = 8;
     private static final int SHAPE_OFFSET = 16;
-    private static final int MAX_DEPTH_OFFSET = 20;
+    private static final int ROOT_DEPTH_OFFSET = 20;
+    private static final int MAX_DEPTH_OFFSET = 24;
     private static final int ENTRY_DEPTH_SHIFT = 56;
     private static final long BLOCK_MASK = (1L << 42) - 1;
     private static final ValueLayout.OfInt INT = ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
@@ -77,14 +88,15 @@ public record MapRoot(long address, int seed, SubtableShape shape, int maxDepth)
             }
             // Read after the magic, which is written after all that is read here.
             MemorySegment header = header(memory, access, budget);
-            if (header.get(LONG, 0) != MAGIC) {
+            if (header.get(LONG, 0) != MAGIC && header.get(LONG, 0) != UPGRADED_MAGIC) {
                 throw new IllegalArgumentException("there is no map of this format here: its first word is 0x"
                         + Long.toHexString(header.get(LONG, 0)) + ", not 0x" + Long.toHexString(MAGIC));
             }
             checkCodec("keys", name(header, KEY_CODEC_OFFSET), keyCodec);
             checkCodec("values", name(header, VALUE_CODEC_OFFSET), valueCodec);
-            return new MapRoot(memory.root(), header.get(INT, SEED_OFFSET), new SubtableShape(header.get(INT, SHAPE_OFFSET)),
-                    header.get(INT, MAX_DEPTH_OFFSET));
+            int rootDepth = header.get(INT, ROOT_DEPTH_OFFSET);
+            return new MapRoot(memory.root(), header.get(INT, SEED_OFFSET), new SubtableShape(header.get(INT, SHAPE_OFFSET)), rootDepth,
+                    Math.max(rootDepth, header.get(INT, MAX_DEPTH_OFFSET)));
         }
     }
 
@@ -111,13 +123,24 @@ public record MapRoot(long address, int seed, SubtableShape shape, int maxDepth)
         return address + DEPTH_OFFSET;
     }
 
-    public long entryAddress(long index) {
-        return address + ENTRIES_OFFSET + index * Long.BYTES;
+    /// The address of an entry of the directory whose depth word is at `table`.
+    public static long entryAddress(long table, long index) {
+        return table + ENTRIES_OFFSET - DEPTH_OFFSET + index * Long.BYTES;
     }
 
     /// The bytes from the depth to the end of the directory, which are written together.
-    public long directoryBytes() {
-        return bytes(maxDepth) - DEPTH_OFFSET;
+    public int directoryBytes(long table) {
+        return (int) (bytes(table == depthAddress() ? rootDepth : maxDepth) - DEPTH_OFFSET);
+    }
+
+    /// The root's depth word after the directory has moved to `table`.
+    public static long moved(long table) {
+        return Long.MIN_VALUE | table / Memory.GRANULE;
+    }
+
+    /// Where a depth word says that the directory has moved; 0 if it has not.
+    public static long movedTo(long depthWord) {
+        return depthWord < 0 ? (depthWord & BLOCK_MASK) * Memory.GRANULE : 0;
     }
 
     public static long entry(int depth, long subtable) {
@@ -133,11 +156,11 @@ public record MapRoot(long address, int seed, SubtableShape shape, int maxDepth)
     }
 
     private static void create(Memory memory, MapOptions options, String keyCodec, String valueCodec, RetryBudget budget) {
-        long bytes = bytes(options.maxDepth());
-        if (memory.rootBytes() < bytes) {
-            throw new IllegalArgumentException("a directory of depth " + options.maxDepth() + " takes a root of " + bytes
-                    + " bytes, this one has " + memory.rootBytes());
+        if (memory.rootBytes() < bytes(0)) {
+            throw new IllegalArgumentException("a map takes a root of " + bytes(0) + " bytes, this one has " + memory.rootBytes());
         }
+        int rootDepth = Math.min(options.maxDepth(), LongMath.log2((memory.rootBytes() - ENTRIES_OFFSET) / Long.BYTES, RoundingMode.DOWN));
+        long bytes = bytes(rootDepth);
         SubtableShape shape = new SubtableShape(options.groupsPerSubtable());
         while (true) {
             try (Exclusive exclusive = memory.exclusive(memory.root(), bytes, budget.remaining());
@@ -149,7 +172,8 @@ public record MapRoot(long address, int seed, SubtableShape shape, int maxDepth)
                 MemorySegment header = Arena.ofAuto().allocate(HEADER_BYTES, Long.BYTES);
                 header.set(INT, SEED_OFFSET, memory.random().nextInt());
                 header.set(INT, SHAPE_OFFSET, shape.groups());
-                header.set(INT, MAX_DEPTH_OFFSET, options.maxDepth());
+                header.set(INT, ROOT_DEPTH_OFFSET, rootDepth);
+                header.set(INT, MAX_DEPTH_OFFSET, options.maxDepth() > rootDepth ? options.maxDepth() : 0);
                 putName(header, KEY_CODEC_OFFSET, keyCodec);
                 putName(header, VALUE_CODEC_OFFSET, valueCodec);
                 exclusive.write(memory.root(), header);

@@ -1,13 +1,18 @@
 package io.leasehold.structures.internal.map.resize;
 
+import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.HeapKind;
 import io.leasehold.structures.internal.map.layout.HeaderWord;
 import io.leasehold.structures.internal.map.layout.MapRoot;
+import io.leasehold.structures.internal.map.state.Directory;
 import io.leasehold.structures.internal.map.state.MapContext;
 import io.leasehold.structures.internal.memory.Access;
 import io.leasehold.structures.internal.memory.Exclusive;
+import io.leasehold.structures.internal.memory.FormatUpgrade;
 import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.memory.RetryBudget;
+import io.leasehold.structures.internal.memory.StaleAccess;
+import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
 
@@ -19,17 +24,21 @@ final class DirectoryRange {
 
     private final MapRoot root;
     private final Memory memory;
+    private final Directory directory;
+    private final FormatUpgrade upgrade;
 
     DirectoryRange(MapContext<?, ?> context) {
         root = context.root();
         memory = context.memory();
+        directory = context.directory();
+        upgrade = context.upgrade();
     }
 
     /// The index of an entry in the range of `held` that does not lead there, or a negative number: whoever was to change that
     /// entry has died, and has to be succeeded before the subtable may move.
     long stray(Access access, HeldSubtable held) {
         long[] stray = {-1};
-        forEach(access, held, directoryDepth(access), (index, entry) -> {
+        forEach(access, held, directory.readTable(access), (index, entry) -> {
             if (MapRoot.entrySubtable(entry) != held.address()) {
                 stray[0] = index;
             }
@@ -47,20 +56,23 @@ final class DirectoryRange {
     /// @throws io.leasehold.structures.internal.memory.StaleAccess if a right has ended
     boolean[] flip(long header, RetryBudget budget, HeldSubtable... olds) {
         boolean[] ledHere = new boolean[olds.length];
-        try (Exclusive right = memory.exclusive(root.depthAddress(), root.directoryBytes(), budget.remaining());
-                Access access = memory.access()) {
-            int directoryDepth = directoryDepth(access);
-            if (directoryDepth < HeaderWord.nextDepth(header)) {
-                deepen(right, access, directoryDepth++);
+        long held = directory.tableAddress();
+        try (Exclusive right = memory.exclusive(held, root.directoryBytes(held), budget.remaining()); Access access = memory.access()) {
+            Directory.Table table = directory.readTable(access);
+            if (table.address() != held) {
+                throw new StaleAccess("the directory has moved", null);
+            }
+            if (table.depth() < HeaderWord.nextDepth(header)) {
+                table = deepen(right, access, table);
             }
             for (int i = 0; i < olds.length; i++) {
                 HeldSubtable old = olds[i];
                 old.confirm(header);
                 long[] changes = new long[1];
-                forEach(access, old, directoryDepth, (index, entry) -> {
+                forEach(access, old, table, (index, entry) -> {
                     if (MapRoot.entrySubtable(entry) == old.address()) {
                         long next = HeaderWord.next(header, index, root.shape().bytes());
-                        right.add(root.entryAddress(index), MapRoot.entry(HeaderWord.nextDepth(header), next));
+                        right.add(MapRoot.entryAddress(held, index), MapRoot.entry(HeaderWord.nextDepth(header), next));
                         changes[0]++;
                     }
                 });
@@ -71,24 +83,56 @@ final class DirectoryRange {
         return ledHere;
     }
 
-    private int directoryDepth(Access access) {
+    /// Moves the directory out of the root, if it is there and the root has no room for `depth`. A mover that dies leaves only its block,
+    /// and one that is too slow is refused the root's word.
+    ///
+    /// @throws CapacityException if a 0.1.0 client could not follow
+    void makeRoom(int depth, RetryBudget budget) {
+        if (depth <= root.rootDepth() || directory.tableAddress() != root.depthAddress()) {
+            return;
+        }
+        if (!upgrade.tryUpgrade(memory)) {
+            throw CapacityException.of("the map's directory cannot become deeper than " + root.rootDepth() + " " + FormatUpgrade.OBSTACLE);
+        }
+        try (Exclusive right = memory.exclusive(root.depthAddress(), root.directoryBytes(root.depthAddress()), budget.remaining());
+                Access access = memory.access()) {
+            if (directory.readTable(access).address() == root.depthAddress()) {
+                long block = copyOfRoot(access);
+                right.writeWord(root.depthAddress(), MapRoot.moved(block));
+                directory.readTable(access);
+            }
+        }
+    }
+
+    private long copyOfRoot(Access access) {
         access.next();
-        int position = access.read(HeapKind.INDEX, root.depthAddress(), Long.BYTES);
+        int position = access.read(HeapKind.INDEX, root.depthAddress(), root.directoryBytes(root.depthAddress()));
         access.execute();
-        return (int) access.data(position).get(LONG, 0);
+        MemorySegment image = MemorySegment.ofArray(access.data(position).toArray(ValueLayout.JAVA_BYTE));
+        int bytes = (int) (MapRoot.bytes(root.maxDepth()) - MapRoot.DEPTH_OFFSET);
+        long block = memory.allocateBeside(HeapKind.INDEX, bytes, root.address());
+        try {
+            access.next();
+            access.write(HeapKind.INDEX, block, image);
+            access.execute();
+            return block;
+        } catch (RuntimeException e) {
+            memory.abandon(HeapKind.INDEX, block, bytes);
+            throw e;
+        }
     }
 
     private interface EntryConsumer {
         void accept(long index, long entry);
     }
 
-    private void forEach(Access access, HeldSubtable held, int directoryDepth, EntryConsumer consumer) {
-        long count = 1L << directoryDepth - held.depth();
+    private void forEach(Access access, HeldSubtable held, Directory.Table table, EntryConsumer consumer) {
+        long count = 1L << table.depth() - held.depth();
         for (long from = 0; from < count; from += HeldSubtable.STEPS_MAX) {
             long to = Math.min(count, from + HeldSubtable.STEPS_MAX);
             access.next();
             for (long i = from; i < to; i++) {
-                access.read(HeapKind.INDEX, root.entryAddress(held.suffix() | i << held.depth()), Long.BYTES);
+                access.read(HeapKind.INDEX, MapRoot.entryAddress(table.address(), held.suffix() | i << held.depth()), Long.BYTES);
             }
             access.execute();
             for (long i = from; i < to; i++) {
@@ -98,15 +142,16 @@ final class DirectoryRange {
     }
 
     /// Doubles the directory: first the upper half, then the depth that makes it count.
-    private void deepen(Exclusive right, Access access, int depth) {
-        long half = 1L << depth;
+    private Directory.Table deepen(Exclusive right, Access access, Directory.Table table) {
+        long half = 1L << table.depth();
         for (long from = 0; from < half; from += ENTRIES_MAX) {
             int bytes = (int) Math.min(half - from, ENTRIES_MAX) * Long.BYTES;
             access.next();
-            int position = access.read(HeapKind.INDEX, root.entryAddress(from), bytes);
+            int position = access.read(HeapKind.INDEX, MapRoot.entryAddress(table.address(), from), bytes);
             access.execute();
-            right.write(root.entryAddress(half + from), access.data(position));
+            right.write(MapRoot.entryAddress(table.address(), half + from), access.data(position));
         }
-        right.writeWord(root.depthAddress(), depth + 1);
+        right.writeWord(table.address(), table.depth() + 1);
+        return new Directory.Table(table.address(), table.depth() + 1);
     }
 }

@@ -103,15 +103,25 @@ public final class Resizer {
         }
     }
 
+    /// Puts a copy in the place of `subtable`, which has the keys of `hash`, unless it has moved already.
+    public void relocate(long hash, long subtable, RetryBudget budget) {
+        settle(hash, subtable, false, budget);
+    }
+
     /// @param full the subtable to split, 0 for none
     private void settle(long hash, long full, RetryBudget budget) {
+        settle(hash, full, true, budget);
+    }
+
+    /// @param isFull whether to split `chosen`, or only to copy it
+    private void settle(long hash, long chosen, boolean isFull, RetryBudget budget) {
         while (true) {
             try {
-                long first = new Attempt(hash, budget).settle(full);
+                long first = new Attempt(hash, budget).settle(chosen, isFull);
                 if (first < 0) {
                     return;
                 }
-                new Attempt(first, budget).settle(0);
+                new Attempt(first, budget).settle(0, false);
                 budget.retry("finish another's", null);
             } catch (StaleAccess | OutcomeUnknownException e) {
                 // What is in doubt is found out by looking again: each step can be taken twice.
@@ -202,10 +212,10 @@ public final class Resizer {
             return bit() != 0 && sibling.depth() == place.depth();
         }
 
-        /// Finishes what was begun with the subtable of the hash, and splits it if it is `full`.
+        /// Finishes what was begun with the subtable of the hash, and splits or copies it if it is `chosen`.
         ///
         /// @return the hash of keys whose subtable has to be settled first, or a negative number if there are none
-        long settle(long full) {
+        long settle(long chosen, boolean isFull) {
             try (Access access = memory.access()) {
                 locate(access);
             }
@@ -226,7 +236,7 @@ public final class Resizer {
                 held.read(access);
                 long header = held.movedHeader();
                 boolean hasBegun = header != 0 || held.hasBegun();
-                if (!hasBegun && held.address() != full) {
+                if (!hasBegun && held.address() != chosen) {
                     return -1;
                 }
                 if (header == 0 && hasBegun) {
@@ -237,7 +247,7 @@ public final class Resizer {
                     if (stray >= 0) {
                         return stray;
                     }
-                    splits = !hasBegun || isHalfFull(held);
+                    splits = hasBegun ? isHalfFull(held) : isFull;
                     header = replace(held, access, splits);
                 }
                 held.forward(header);
@@ -285,6 +295,7 @@ public final class Resizer {
                 throw CapacityException.of("map '" + context.name() + "' is full: its directory is " + held.depth()
                         + " deep, the most it was created for; create it with a greater maxDepth or groupsPerSubtable");
             }
+            range.makeRoom(held.depth() + (splits ? 1 : 0), budget);
             int bytes = splits ? 2 * shape.bytes() : shape.bytes();
             // First the memory: without it nothing is begun.
             long block = memory.allocate(HeapKind.INDEX, bytes);

@@ -51,9 +51,12 @@ public final class Directory {
 
     private final MapRoot root;
     private volatile Copy copy = Copy.of(0);
+    /// The address of the depth word. It changes once at most, before `copy` becomes deeper than the root has room for.
+    private volatile long table;
 
     Directory(MapRoot root) {
         this.root = root;
+        table = root.depthAddress();
     }
 
     /// The entry for `hash` as far as this client knows.
@@ -66,17 +69,23 @@ public final class Directory {
     public void post(Access access, long hash, Lookup lookup) {
         Copy now = copy;
         lookup.start = now.index(hash) / RANGE * RANGE;
-        lookup.position = access.read(HeapKind.INDEX, root.depthAddress(), Long.BYTES);
+        long at = table;
+        lookup.position = access.read(HeapKind.INDEX, at, Long.BYTES);
         // The depth first: entries below 2^depth were written before it was.
         int count = Math.min(RANGE, now.entries.length());
-        access.read(HeapKind.INDEX, root.entryAddress(lookup.start), count * Long.BYTES);
+        access.read(HeapKind.INDEX, MapRoot.entryAddress(at, lookup.start), count * Long.BYTES);
     }
 
     /// Takes what [#post] asked for.
     ///
-    /// @return `null` if the directory has become deeper, and the entry for `hash` was not among those read: look again
+    /// @return `null` if the directory has moved, or has become deeper and the entry for `hash` was not among those read: look again
     public @Nullable Entry take(Access access, long hash, Lookup lookup) {
-        int depth = (int) access.data(lookup.position).get(LONG, 0);
+        long depthWord = access.data(lookup.position).get(LONG, 0);
+        if (MapRoot.movedTo(depthWord) != 0) {
+            table = MapRoot.movedTo(depthWord);
+            return null;
+        }
+        int depth = (int) depthWord;
         if (depth < 0 || depth > root.maxDepth()) {
             throw new IllegalStateException("the map's root is damaged: a directory of depth " + depth);
         }
@@ -120,6 +129,32 @@ public final class Directory {
                 return entry;
             }
         }
+    }
+
+    /// Where the directory is, and how deep.
+    ///
+    /// @param address of its depth word
+    public record Table(long address, int depth) {
+    }
+
+    /// Reads where the directory is now; one round trip, or two when this finds that it has moved.
+    public Table readTable(Access access) {
+        while (true) {
+            long at = table;
+            access.next();
+            int position = access.read(HeapKind.INDEX, at, Long.BYTES);
+            access.execute();
+            long depthWord = access.data(position).get(LONG, 0);
+            if (MapRoot.movedTo(depthWord) == 0) {
+                return new Table(at, (int) depthWord);
+            }
+            table = MapRoot.movedTo(depthWord);
+        }
+    }
+
+    /// Where the directory was last seen.
+    public long tableAddress() {
+        return table;
     }
 
     private synchronized void deepen(int depth) {

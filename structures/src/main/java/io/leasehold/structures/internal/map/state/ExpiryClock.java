@@ -10,7 +10,7 @@ public final class ExpiryClock {
     /// The instant of an entry that does not expire.
     static final long NEVER = 0;
 
-    private final LongSupplier nodeNanos;
+    private volatile LongSupplier nodeNanos;
     private final AtomicLong latest;
     private volatile boolean isInUse;
 
@@ -18,6 +18,11 @@ public final class ExpiryClock {
     ExpiryClock(LongSupplier nodeNanos) {
         this.nodeNanos = nodeNanos;
         latest = new AtomicLong(nodeNanos.getAsLong());
+    }
+
+    /// Reads the same node's clock through a newer session, since an ended one no longer corrects its drift.
+    void follow(LongSupplier newer) {
+        nodeNanos = newer;
     }
 
     /// Whether this client has written or read an entry that expires.

@@ -44,6 +44,8 @@ public final class LocationCache {
     private static final int NEIGHBOURS = 8;
     /// Sets that get their memory together, when one of them is needed: most handles remember far fewer places than they may.
     private static final int SEGMENT_SETS = 64;
+    /// A wrong guess at a longer block would waste more than a right one saves.
+    private static final int BLOCK_BYTES_MAX = 2 << 20;
     private static final int SINCE_BITS = 40;
     private static final long SINCE_MASK = (1L << SINCE_BITS) - 1;
     /// Odd numbers without a pattern; what they multiply does not cancel out.
@@ -163,7 +165,7 @@ public final class LocationCache {
     /// Remembers where the entry of a key is.
     public void put(long hash, long tag, long slot, long word, int blockBytes, long since) {
         // A number out of range: nothing for others to rely on.
-        if (sets == 0 || since < 0 || since > SINCE_MASK) {
+        if (sets == 0 || since < 0 || since > SINCE_MASK || blockBytes > BLOCK_BYTES_MAX) {
             return;
         }
         long[] words = segment(hash);

@@ -6,6 +6,7 @@ import io.leasehold.structures.Codec;
 import io.leasehold.structures.MapOptions;
 import io.leasehold.structures.internal.map.layout.MapRoot;
 import io.leasehold.structures.internal.map.layout.SubtableShape;
+import io.leasehold.structures.internal.memory.FormatUpgrade;
 import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.memory.RetryBudget;
 
@@ -22,14 +23,23 @@ import io.leasehold.structures.internal.memory.RetryBudget;
 /// @param hasher seeded for this map
 /// @param expiry when entries expire
 /// @param near entries that this client keeps
+/// @param upgrade to format 4
 public record MapContext<K, V>(String name, Memory memory, MapOptions options, MapCodecs<K, V> codecs, MapRoot root, Directory directory,
         SizeCounters counters, LocationCache locations, Hasher64 hasher,
-        ExpiryClock expiry, NearEntries near) {
+        ExpiryClock expiry, NearEntries near, FormatUpgrade upgrade) {
     public static <K, V> MapContext<K, V> open(String name, Memory memory, MapOptions options, Codec<K> keys, Codec<V> values) {
         MapRoot root = MapRoot.open(memory, options, keys.name(), values.name());
         return new MapContext<>(name, memory, options, MapCodecs.of(keys, values), root, new Directory(root),
                 new SizeCounters(root, memory), new LocationCache(options.locationCacheEntries(), memory.random()),
-                Hashing.xxh3_64(root.seed()), new ExpiryClock(memory.nodeClock()), new NearEntries(options.nearCache(), memory.clock()));
+                Hashing.xxh3_64(root.seed()), new ExpiryClock(memory.nodeClock()), new NearEntries(options.nearCache(), memory.clock()),
+                new FormatUpgrade(MapRoot.MAGIC, MapRoot.UPGRADED_MAGIC, options.timeout()));
+    }
+
+    /// The same map on another memory. The caches stay valid, because each entry says which leases it relies on.
+    public MapContext<K, V> on(Memory other) {
+        expiry.follow(other.nodeClock());
+        return new MapContext<>(name, other, options, codecs, root, directory, new SizeCounters(root, other), locations, hasher, expiry,
+                near, upgrade);
     }
 
     public SubtableShape shape() {

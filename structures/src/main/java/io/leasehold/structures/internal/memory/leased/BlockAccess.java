@@ -2,6 +2,7 @@ package io.leasehold.structures.internal.memory.leased;
 
 import io.leasehold.lease.HeapKind;
 import io.leasehold.lease.LeaseRequest;
+import io.leasehold.lease.OutOfBoundsException;
 import io.leasehold.structures.internal.memory.Access;
 import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.memory.leased.ChunkLeases.Held;
@@ -138,7 +139,15 @@ final class BlockAccess implements Access {
             }
             found.add(held);
         }
-        Iterator<Held> acquired = blocks.acquireToRead(requests).iterator();
+        Iterator<Held> acquired;
+        try {
+            acquired = blocks.acquireToRead(requests).iterator();
+        } catch (OutOfBoundsException _) {
+            // A pointer was so stale that the node has taken its chunk back.
+            leased.notAdded();
+            kept.clear();
+            return;
+        }
         long since = leased.since();
         for (int i = 0; i < kept.size(); i++) {
             Step step = kept.get(i);

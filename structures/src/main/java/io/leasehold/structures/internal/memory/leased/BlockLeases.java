@@ -334,7 +334,12 @@ final class BlockLeases {
     ///
     /// @return those of `requests`, in their order
     List<Held> acquireToRead(List<LeaseRequest> requests) {
-        return requests.isEmpty() ? List.of() : acquire(withOld(requests), 0).subList(0, requests.size());
+        try {
+            return requests.isEmpty() ? List.of() : acquire(withOld(requests), 0).subList(0, requests.size());
+        } catch (OutOfBoundsException _) {
+            // The node may have taken back the chunk of one of the others.
+            return acquire(requests, 0);
+        }
     }
 
     private List<LeaseRequest> withOld(List<LeaseRequest> requests) {

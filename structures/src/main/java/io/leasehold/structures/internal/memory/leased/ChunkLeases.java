@@ -31,7 +31,7 @@ final class ChunkLeases implements AutoCloseable {
 
     private final Session session;
     private final RemoteHeap heap;
-    private final LeaseTerms terms;
+    private final AdaptiveTerms terms;
     private final LongSupplier clock;
     private final @Nullable Held unprotected;
     private final ReentrantLock lock = new ReentrantLock();
@@ -52,7 +52,7 @@ final class ChunkLeases implements AutoCloseable {
         }
     }
 
-    ChunkLeases(Session session, RemoteHeap heap, Protection protection, LeaseTerms terms, LongSupplier clock, AtomicLong grants) {
+    ChunkLeases(Session session, RemoteHeap heap, Protection protection, AdaptiveTerms terms, LongSupplier clock, AtomicLong grants) {
         this.grants = grants;
         this.session = session;
         this.heap = heap;
@@ -151,8 +151,9 @@ final class ChunkLeases implements AutoCloseable {
                 return now;
             }
             long asked = clock.getAsLong();
-            Duration life = terms.chunkLife();
-            Lease lease = lease(kind, LeasedMemory.unpack(address));
+            LeaseTerms wanted = terms.get();
+            Duration life = wanted.chunkLife();
+            Lease lease = lease(kind, LeasedMemory.unpack(address), wanted);
             long start = lease.address().offset();
             Held fresh = new Held(start, start + lease.lengthBytes(), lease, asked + life.toNanos() * 3 / 4,
                     grants.incrementAndGet());
@@ -163,15 +164,15 @@ final class ChunkLeases implements AutoCloseable {
         }
     }
 
-    private Lease lease(HeapKind kind, RemoteAddress address) {
+    private Lease lease(HeapKind kind, RemoteAddress address, LeaseTerms wanted) {
         if (kind == HeapKind.INDEX && !isReadOnly) {
             try {
-                return heap.leaseChunk(address, INDEX_RIGHTS, terms.term(), terms.chunkLife());
+                return heap.leaseChunk(address, INDEX_RIGHTS, wanted.term(), wanted.chunkLife());
             } catch (AccessDeniedException _) {
                 isReadOnly = true;
             }
         }
-        return heap.leaseChunk(address, DATA_RIGHTS, terms.term(), terms.chunkLife());
+        return heap.leaseChunk(address, DATA_RIGHTS, wanted.term(), wanted.chunkLife());
     }
 
     /// See `Memory.isReadOnly()`.
@@ -184,7 +185,8 @@ final class ChunkLeases implements AutoCloseable {
         if (!isReadOnly) {
             return;
         }
-        heap.leaseChunk(heap.root(), INDEX_RIGHTS, terms.term(), terms.term()).relinquishLater();
+        Duration term = terms.get().term();
+        heap.leaseChunk(heap.root(), INDEX_RIGHTS, term, term).relinquishLater();
         lock.lock();
         try {
             if (isReadOnly) {

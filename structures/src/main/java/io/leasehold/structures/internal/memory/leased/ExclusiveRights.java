@@ -3,18 +3,22 @@ package io.leasehold.structures.internal.memory.leased;
 import com.google.common.collect.MapMaker;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.lease.AccessRight;
+import io.leasehold.lease.HeapWriter;
 import io.leasehold.lease.LeaseConflictException;
 import io.leasehold.lease.LeaseMode;
 import io.leasehold.lease.LeaseRequest;
+import io.leasehold.lease.OutOfBoundsException;
 import io.leasehold.lease.RemoteAddress;
 import io.leasehold.lease.RemoteHeap;
 import io.leasehold.lease.Session;
 import io.leasehold.structures.internal.memory.Exclusive;
 import io.leasehold.structures.internal.memory.RetryBudget;
+import io.leasehold.structures.internal.memory.StaleAccess;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
 
 /// Acquires exclusive rights for the threads that share a handle of a structure. Thread-safe.
@@ -24,14 +28,18 @@ import java.util.function.LongSupplier;
 final class ExclusiveRights {
     private final Session session;
     private final RemoteHeap heap;
-    private final LeaseTerms terms;
+    private final AdaptiveTerms terms;
     private final LongSupplier clock;
+    private final HeapWriter writer;
+    /// Rights in a row that ended under their holder.
+    private final AtomicInteger losses = new AtomicInteger();
     /// By where a range begins, for as long as a thread has or wants it.
     private final ConcurrentMap<Long, Semaphore> turns = new MapMaker().weakValues().makeMap();
 
-    ExclusiveRights(Session session, RemoteHeap heap, LeaseTerms terms, LongSupplier clock) {
+    ExclusiveRights(Session session, HeapWriter writer, AdaptiveTerms terms, LongSupplier clock) {
+        this.writer = writer;
         this.session = session;
-        this.heap = heap;
+        heap = writer.heap();
         this.terms = terms;
         this.clock = clock;
     }
@@ -47,11 +55,26 @@ final class ExclusiveRights {
         }
         try {
             LeaseRequest request = new LeaseRequest(start, lengthBytes, Set.of(AccessRight.READ, AccessRight.WRITE), LeaseMode.EXCLUSIVE,
-                    terms.exclusiveTerm(), terms.exclusiveLife(), budget.remaining(), true);
-            return new LeasedExclusive(heap.acquire(request), session.batch(), address, turn);
+                    terms.get().exclusiveTerm(), terms.get().exclusiveLife(), budget.remaining(), true);
+            return new LeasedExclusive(heap.acquire(request), session.batch(), address, turn, this::noteEnd);
+        } catch (OutOfBoundsException e) {
+            turn.release();
+            throw new StaleAccess("the node has taken the range's chunk back", e);
         } catch (RuntimeException | Error e) {
             turn.release();
             throw e;
+        }
+    }
+
+    private void noteEnd(boolean wasLost) {
+        if (!wasLost) {
+            losses.set(0);
+            return;
+        }
+        // The holder may have written a block that it could not link.
+        writer.noteLeak();
+        if (losses.incrementAndGet() > 1) {
+            terms.noteTooShort();
         }
     }
 }

@@ -4,6 +4,7 @@ import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.Extent;
 import io.leasehold.lease.HeapKind;
+import io.leasehold.lease.HeapWriter;
 import io.leasehold.lease.Lease;
 import io.leasehold.lease.LeaseMode;
 import io.leasehold.lease.LeaseRequest;
@@ -32,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 /// A heap that has been used for a while is cut up: between blocks that live on there is room for a few at a time only. Then many short
 /// extents are taken together, and leased together, so that they take hardly more round trips than a long one.
 final class ExtentAllocator {
-    private static final long FIRST_EXTENT_BYTES = 64 << 10;
+    private static final long FIRST_EXTENT_BYTES = 4 << 10;
     private static final long USUAL_EXTENT_BYTES = 1 << 20;
     /// Who uses them up faster than this gets longer ones, up to so long: each takes the node's control thread, and two round trips.
     private static final long QUICK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
@@ -47,11 +48,12 @@ final class ExtentAllocator {
     /// Replaced blocks of one size that are kept where they can be used again at once.
     private static final int REUSED_MAX = 1024;
 
+    private final HeapWriter writer;
     private final RemoteHeap heap;
     private final Retirements retirements;
     private final HeapKind kind;
     private final boolean isLeased;
-    private final LeaseTerms terms;
+    private final AdaptiveTerms terms;
     private final LongSupplier clock;
     private final ReentrantLock lock = new ReentrantLock();
     private final Map<Long, ArrayDeque<Long>> abandoned = new HashMap<>();
@@ -88,8 +90,9 @@ final class ExtentAllocator {
     }
 
     /// @param isLeased whether extents are held under leases to write
-    ExtentAllocator(RemoteHeap heap, Retirements retirements, HeapKind kind, boolean isLeased, LeaseTerms terms, LongSupplier clock) {
-        this.heap = heap;
+    ExtentAllocator(HeapWriter writer, Retirements retirements, HeapKind kind, boolean isLeased, AdaptiveTerms terms, LongSupplier clock) {
+        this.writer = writer;
+        heap = writer.heap();
         this.retirements = retirements;
         this.kind = kind;
         this.isLeased = isLeased;
@@ -209,6 +212,7 @@ final class ExtentAllocator {
             }
         } catch (OutcomeUnknownException e) {
             // If the node takes an extent too late it gets it back: the structure has not changed.
+            writer.noteLeak();
             throw NodeUnavailableException.of("memory for " + size + " bytes in heap " + heap.name() + " was not allocated: "
                     + e.getMessage(), e);
         }
@@ -224,9 +228,10 @@ final class ExtentAllocator {
 
     private List<Writable> lease(List<Extent> extents) {
         long asked = clock.getAsLong();
-        Duration life = terms.blockLife();
+        LeaseTerms wanted = terms.get();
+        Duration life = wanted.blockLife();
         List<Lease> leases = heap.acquireAll(extents.stream().map(extent -> new LeaseRequest(extent.address(), extent.lengthBytes(),
-                Set.of(AccessRight.READ, AccessRight.WRITE), LeaseMode.EXCLUSIVE, terms.term(), life, terms.term().multipliedBy(3),
+                Set.of(AccessRight.READ, AccessRight.WRITE), LeaseMode.EXCLUSIVE, wanted.term(), life, wanted.term().multipliedBy(3),
                 true)).toList());
         List<Writable> writable = new ArrayList<>(leases.size());
         for (Lease lease : leases) {

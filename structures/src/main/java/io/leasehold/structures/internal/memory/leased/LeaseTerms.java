@@ -27,6 +27,11 @@ public record LeaseTerms(Duration term, Duration chunkLife, Duration blockLife, 
                 shorter(exclusiveLife, maxTerm), sharesIndex);
     }
 
+    LeaseTerms times(int factor) {
+        return new LeaseTerms(term.multipliedBy(factor), chunkLife.multipliedBy(factor), blockLife.multipliedBy(factor),
+                exclusiveLife.multipliedBy(factor), sharesIndex);
+    }
+
     private static Duration shorter(Duration life, Duration maxTerm) {
         return life.compareTo(maxTerm) < 0 ? life : maxTerm;
     }

@@ -6,6 +6,8 @@ import io.leasehold.lease.Batch;
 import io.leasehold.lease.HeapKind;
 import io.leasehold.lease.Lease;
 import io.leasehold.lease.LeaseExpiredException;
+import io.leasehold.lease.OutOfBoundsException;
+import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.structures.internal.memory.Access;
 import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.memory.StaleAccess;
@@ -19,6 +21,8 @@ import org.jspecify.annotations.Nullable;
 final class LeasedAccess implements Access {
     private static final int PLACE_SHIFT = 24;
     private static final int PLACES = 1 << 7;
+    /// The buffer that a longer block has passed through is not kept for the next operation.
+    private static final int KEPT_BYTES_MAX = 2 << 20;
 
     private final LeasedMemory memory;
     private final Batch batch;
@@ -42,6 +46,9 @@ final class LeasedAccess implements Access {
     private boolean posted;
     /// Whether something is relied on that no step passes.
     private boolean relies;
+    private boolean isBloated;
+    /// Attempts of this operation that had to start over after they had taken much of a lease term.
+    private int slowAttempts;
     /// Leases on single blocks, for writes to blocks whose extent has no lease, or one that has ended.
     private final List<Lease> blocks = new ArrayList<>();
 
@@ -89,7 +96,7 @@ final class LeasedAccess implements Access {
 
     private int read(HeapKind kind, long address, int lengthBytes, long youngest) {
         Lease lease = pin(kind, address, lengthBytes, youngest);
-        return read(lease, offsetIn(lease, address), lengthBytes);
+        return lease == null ? notAdded() : read(lease, offsetIn(lease, address), lengthBytes);
     }
 
     /// Adds a READ of a block under a lease of its own.
@@ -99,6 +106,7 @@ final class LeasedAccess implements Access {
     }
 
     private int read(Lease lease, long offset, int lengthBytes) {
+        isBloated |= lengthBytes > KEPT_BYTES_MAX;
         try {
             return batch.read(lease, offset, lengthBytes);
         } catch (LeaseExpiredException _) {
@@ -119,6 +127,7 @@ final class LeasedAccess implements Access {
     }
 
     private int write(Lease lease, long address, MemorySegment from) {
+        isBloated |= from.byteSize() > KEPT_BYTES_MAX;
         try {
             return batch.write(lease, offsetIn(lease, address), from);
         } catch (LeaseExpiredException _) {
@@ -129,9 +138,10 @@ final class LeasedAccess implements Access {
     @Override
     public int compareAndSwap(long address, long expected, long desired) {
         Lease lease = pin(HeapKind.INDEX, address, Long.BYTES, since);
-        if (!lease.rights().contains(AccessRight.ATOMIC)) {
-            return refuseAtomic();
+        if (lease == null || !lease.rights().contains(AccessRight.ATOMIC)) {
+            return refuseAtomic(lease);
         }
+        memory.requireWriter();
         try {
             return batch.compareAndSwap(lease, offsetIn(lease, address), expected, desired);
         } catch (LeaseExpiredException _) {
@@ -142,8 +152,8 @@ final class LeasedAccess implements Access {
     @Override
     public int fetchAndAdd(long address, long addend) {
         Lease lease = pin(HeapKind.INDEX, address, Long.BYTES, since);
-        if (!lease.rights().contains(AccessRight.ATOMIC)) {
-            return refuseAtomic();
+        if (lease == null || !lease.rights().contains(AccessRight.ATOMIC)) {
+            return refuseAtomic(lease);
         }
         try {
             return batch.fetchAndAdd(lease, offsetIn(lease, address), addend);
@@ -152,14 +162,18 @@ final class LeasedAccess implements Access {
         }
     }
 
-    /// The lease dates from a time when the policy denied writes. Unless it still does, the operation starts over under a new lease.
-    private int refuseAtomic() {
+    /// The lease dates from a time when the policy denied writes, or a stale pointer took its chunk for one of data. Unless the policy
+    /// still denies writes, the operation starts over under a new lease.
+    private int refuseAtomic(@Nullable Lease lease) {
         memory.requireWritable();
+        if (lease != null) {
+            memory.forget(lease);
+        }
         return notAdded();
     }
 
     /// A step under a lease that has ended is not added, and the next [#execute()] says so.
-    private int notAdded() {
+    int notAdded() {
         ended = true;
         return batch.size();
     }
@@ -169,7 +183,8 @@ final class LeasedAccess implements Access {
     }
 
     /// @param youngest the number of the youngest lease that will do
-    private Lease pin(HeapKind kind, long address, int lengthBytes, long youngest) {
+    /// @return `null` if the pointer is so stale that the node has taken its chunk back; the operation then starts over
+    private @Nullable Lease pin(HeapKind kind, long address, int lengthBytes, long youngest) {
         long offset = LeasedMemory.offset(address);
         int place = (int) (offset >>> PLACE_SHIFT) & PLACES - 1;
         int at = places[place];
@@ -177,12 +192,25 @@ final class LeasedAccess implements Access {
             at = pinnedAt(offset, lengthBytes);
             if (at == pinnedCount) {
                 pinnedNanos = pinnedNanos == 0 ? memory.leaseNanos() : pinnedNanos;
-                pin(memory.readLease(kind, address, pinnedNanos));
+                if (!pinChunk(kind, address, lengthBytes)) {
+                    ended = true;
+                    return null;
+                }
             }
             places[place] = (byte) Math.min(at, Byte.MAX_VALUE);
         }
         tooYoung |= pinned[at].number() > youngest;
         return pinned[at].lease();
+    }
+
+    private boolean pinChunk(HeapKind kind, long address, int lengthBytes) {
+        try {
+            ChunkLeases.Held held = memory.readLease(kind, address, pinnedNanos);
+            pin(held);
+            return held.covers(LeasedMemory.offset(address), lengthBytes);
+        } catch (OutOfBoundsException _) {
+            return false;
+        }
     }
 
     /// Which of those pinned covers a range; their number if none does.
@@ -256,7 +284,11 @@ final class LeasedAccess implements Access {
 
     private void requirePostable() {
         if (!mayPost()) {
-            throw tooYoung && !ended ? new StaleAccess("a lease was granted after the operation began", null) : stale(null);
+            if (tooYoung && !ended) {
+                noteRestart();
+                throw new StaleAccess("a lease was granted after the operation began", null);
+            }
+            throw stale(null);
         }
     }
 
@@ -289,7 +321,17 @@ final class LeasedAccess implements Access {
 
     private RuntimeException meaning(RuntimeException e) {
         RuntimeException meaning = LeasedMemory.meaning(e);
+        if (meaning instanceof OutcomeUnknownException) {
+            memory.noteLeak();
+        }
         return LeasedMemory.isLeaseEnd(meaning) ? stale(meaning) : meaning;
+    }
+
+    private void noteRestart() {
+        boolean wasSlow = pinnedNanos != 0 && memory.leaseNanos() - pinnedNanos > memory.terms().get().term().toNanos() / 2;
+        if (wasSlow && ++slowAttempts > 1) {
+            memory.terms().noteTooShort();
+        }
     }
 
     private boolean isPinnedLive() {
@@ -297,6 +339,7 @@ final class LeasedAccess implements Access {
     }
 
     private StaleAccess stale(@Nullable RuntimeException cause) {
+        noteRestart();
         // Which one the node refused nobody tells. Others may be using those that live.
         boolean isRefused = cause instanceof AccessDeniedException;
         for (int i = 0; i < pinnedCount; i++) {
@@ -373,7 +416,12 @@ final class LeasedAccess implements Access {
     @Override
     public void close() {
         restart();
+        slowAttempts = 0;
         memory.giveBack(this);
+    }
+
+    boolean isBloated() {
+        return isBloated;
     }
 
     void dispose() {

@@ -8,6 +8,7 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.util.concurrent.Semaphore;
+import java.util.function.Consumer;
 
 /// An exclusive range that is an exclusive write lease: whoever holds it too long is refused by the node's device.
 final class LeasedExclusive implements Exclusive {
@@ -18,11 +19,15 @@ final class LeasedExclusive implements Exclusive {
     private final Batch batch;
     private final long start;
     private final Semaphore turn;
+    private final Consumer<Boolean> onEnd;
     private final MemorySegment word = Arena.ofAuto().allocate(ValueLayout.JAVA_LONG);
     private boolean closed;
+    private boolean wasRefused;
 
     /// @param turn is released with the right, for the next thread of this client that wants it
-    LeasedExclusive(Lease lease, Batch batch, long start, Semaphore turn) {
+    /// @param onEnd is told whether the right ended before it was closed
+    LeasedExclusive(Lease lease, Batch batch, long start, Semaphore turn, Consumer<Boolean> onEnd) {
+        this.onEnd = onEnd;
         this.lease = lease;
         this.batch = batch;
         this.start = start;
@@ -68,6 +73,7 @@ final class LeasedExclusive implements Exclusive {
         }
         closed = true;
         try {
+            onEnd.accept(wasRefused || !lease.isLive());
             batch.close();
             lease.close();
         } finally {
@@ -75,10 +81,11 @@ final class LeasedExclusive implements Exclusive {
         }
     }
 
-    private static void guarded(Runnable step) {
+    private void guarded(Runnable step) {
         try {
             step.run();
         } catch (RuntimeException e) {
+            wasRefused = true;
             RuntimeException meaning = LeasedMemory.meaning(e);
             throw LeasedMemory.isLeaseEnd(meaning) ? new StaleAccess("the exclusive right has ended", meaning) : meaning;
         }

@@ -4,10 +4,14 @@ import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.Extent;
 import io.leasehold.lease.HeapKind;
+import io.leasehold.lease.HeapWriter;
 import io.leasehold.lease.Lease;
+import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.LeaseExpiredException;
 import io.leasehold.lease.LeaseMode;
 import io.leasehold.lease.LeaseRequest;
+import io.leasehold.lease.NoSuchNameException;
+import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.RemoteAddress;
 import io.leasehold.lease.RemoteHeap;
@@ -17,32 +21,39 @@ import io.leasehold.structures.internal.memory.Access;
 import io.leasehold.structures.internal.memory.Exclusive;
 import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.memory.Pool;
+import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// The memory of a structure in a heap of a memory node, where every access passes a lease of one session.
 ///
 /// Thread-safe. Reading and atomics go through leases on whole chunks, writing through exclusive leases on the extents that this
 /// session cuts its blocks from; [Protection] may narrow both to single blocks.
-public final class LeasedMemory implements Memory {
+public final class LeasedMemory implements HeapMemory {
     private static final long OFFSET_MASK = (1L << NODE_SHIFT) - 1;
     private static final int POOLED_ACCESSES = 256;
+    private static final int PROBE_TERMS = 10;
 
     private final Session session;
     private final RemoteHeap heap;
     private final long root;
     private final Protection protection;
-    private final LeaseTerms terms;
+    private final AdaptiveTerms terms;
+    private final HeapWriter writer;
+    /// The memory of the root, if that is on another node.
+    private final @Nullable LeasedMemory home;
     private final LongSupplier clock;
     private final RandomGenerator random;
     private final ChunkLeases chunks;
@@ -54,33 +65,37 @@ public final class LeasedMemory implements Memory {
     private final @Nullable BlockLeases blocks;
     private final @Nullable NewBlocks newBlocks;
     private volatile boolean closed;
+    private volatile boolean isWriter;
 
     public LeasedMemory(Session session, RemoteHeap heap, Protection protection, LeaseTerms terms, LongSupplier clock,
             RandomGenerator random) {
-        this(session, heap, protection, terms, clock, random, new AtomicLong());
+        this(session, heap, protection, terms, clock, random, new AtomicLong(), HeapEvents.IGNORED, null);
     }
 
     /// @param wanted how long leases last where the node does not set a shorter time
     /// @param grants counts the leases on chunks, of this heap and of others that a structure has besides
     public LeasedMemory(Session session, RemoteHeap heap, Protection protection, LeaseTerms wanted, LongSupplier clock,
-            RandomGenerator random, AtomicLong grants) {
+            RandomGenerator random, AtomicLong grants, HeapEvents events, @Nullable LeasedMemory home) {
         this.session = session;
         this.heap = heap;
+        this.home = home;
+        writer = heap.writer(events.onRecall());
+        heap.onSweepNeeded(events.onSweepNeeded());
         root = pack(heap.root());
         this.protection = protection;
-        terms = wanted.within(session.maxTerm());
+        terms = new AdaptiveTerms(wanted, session.maxTerm(), clock);
         this.clock = clock;
         this.random = random;
         chunks = new ChunkLeases(session, heap, protection, terms, clock, grants);
-        rights = new ExclusiveRights(session, heap, terms, clock);
-        retirements = new Retirements(heap.name(), heap::retireAsync, clock);
+        rights = new ExclusiveRights(session, writer, terms, clock);
+        retirements = new Retirements(heap.name(), writer.heap()::retireAsync, clock, writer::noteLeak);
         for (HeapKind kind : HeapKind.values()) {
-            boolean isLeased = protection == Protection.STRUCTURE && (kind == HeapKind.DATA || !terms.sharesIndex());
-            extents.put(kind, new ExtentAllocator(heap, retirements, kind, isLeased, terms, clock));
+            boolean isLeased = protection == Protection.STRUCTURE && (kind == HeapKind.DATA || !wanted.sharesIndex());
+            extents.put(kind, new ExtentAllocator(writer, retirements, kind, isLeased, terms, clock));
         }
         int node = heap.root().node();
-        blocks = protection == Protection.BLOCK ? new BlockLeases(session, heap, terms, clock, grants) : null;
-        newBlocks = blocks == null ? null : new NewBlocks(extents.get(HeapKind.DATA), blocks, node, terms);
+        blocks = protection == Protection.BLOCK ? new BlockLeases(session, heap, terms.get(), clock, grants) : null;
+        newBlocks = blocks == null ? null : new NewBlocks(extents.get(HeapKind.DATA), blocks, node, terms.get());
     }
 
     /// Opens the heap `name` with a root of `rootBytes`, making it if there is none.
@@ -138,7 +153,75 @@ public final class LeasedMemory implements Memory {
 
     /// A lease to write one block alone.
     Lease blockLease(long address, long lengthBytes) {
-        return heap.acquire(LeaseRequest.of(unpack(address), lengthBytes, Set.of(AccessRight.WRITE), LeaseMode.EXCLUSIVE, terms.term()));
+        Duration term = terms.get().term();
+        return heap.acquire(LeaseRequest.of(unpack(address), lengthBytes, Set.of(AccessRight.WRITE), LeaseMode.EXCLUSIVE, term));
+    }
+
+    AdaptiveTerms terms() {
+        return terms;
+    }
+
+    /// Comes before anything that allocates, links or unlinks a block.
+    ///
+    /// A sweep waits for the writers at the root's node first, and then for those of the other parts. It misses none, because a client
+    /// that has ceased to be a writer there cannot become one elsewhere.
+    void requireWriter() {
+        if (!isWriter) {
+            if (home != null) {
+                home.requireWriter();
+            }
+            writer.register();
+            if (home != null) {
+                home.writer.register();
+            }
+            isWriter = true;
+        }
+    }
+
+    @Override
+    public List<RemoteHeap> heaps() {
+        return List.of(heap);
+    }
+
+    @Override
+    public boolean isOutdated() {
+        try {
+            return !isConnected() && session.successor(Duration.ZERO).isOpen();
+        } catch (NodeUnavailableException _) {
+            return false;
+        } catch (IllegalStateException _) {
+            // The program has closed the session.
+            return true;
+        }
+    }
+
+    @Override
+    public void flush() {
+        retirements.sendKept();
+    }
+
+    @Override
+    public void noteLeak() {
+        writer.noteLeak();
+    }
+
+    @Override
+    public boolean isClean() {
+        return writer.isClean();
+    }
+
+    @Override
+    public boolean hasReleasedUsers() {
+        return heap.hasUnregisteredUsers();
+    }
+
+    @Override
+    public @Nullable CompletableFuture<Boolean> awaitChange(Map<Long, Long> words, Duration timeout) {
+        if (!heap.canAwaitChange() || !isConnected()) {
+            return null;
+        }
+        return heap.awaitChange(words.entrySet().stream().collect(Collectors.toMap(word -> unpack(word.getKey()), Map.Entry::getValue)),
+                timeout);
     }
 
     /// Forgets a lease that turned out to have ended.
@@ -150,7 +233,7 @@ public final class LeasedMemory implements Memory {
     }
 
     void giveBack(LeasedAccess access) {
-        if (closed || !idle.give(access)) {
+        if (closed || access.isBloated() || !idle.give(access)) {
             access.dispose();
         }
     }
@@ -228,6 +311,7 @@ public final class LeasedMemory implements Memory {
 
     @Override
     public long allocate(HeapKind kind, int lengthBytes) {
+        requireWriter();
         if (newBlocks != null && kind == HeapKind.DATA) {
             return pack(new RemoteAddress(heap.root().node(), newBlocks.allocate(lengthBytes)));
         }
@@ -267,6 +351,7 @@ public final class LeasedMemory implements Memory {
 
     @Override
     public Exclusive exclusive(long address, long lengthBytes, Duration patience) {
+        requireWriter();
         return rights.acquire(address, lengthBytes, patience);
     }
 
@@ -294,8 +379,7 @@ public final class LeasedMemory implements Memory {
         }
     }
 
-    /// Gives back what is known to be unused; a session that ends without this leaves the rest of its extents to the heap's
-    /// destruction.
+    /// Gives back what is known to be unused; a session that ends without this leaves the rest of its extents to a sweep.
     @Override
     public void close() {
         if (closed) {
@@ -312,6 +396,23 @@ public final class LeasedMemory implements Memory {
         extents.values().forEach(allocator -> rest.addAll(allocator.close()));
         retirements.flush(rest);
         chunks.close();
+        if (!isWriter || writer.isClean() || isNothingInFlight()) {
+            writer.close();
+        }
+    }
+
+    /// An operation that gave up on its response may still link a block, so the writer must outlast it. Any later response proves that
+    /// the node has executed or fenced it. Without one the writer stays until its session ends.
+    private boolean isNothingInFlight() {
+        Duration term = terms.get().term().multipliedBy(PROBE_TERMS);
+        try (Lease lease = heap.leaseChunk(heap.root(), Set.of(AccessRight.READ), term, term)) {
+            lease.read(0, MemorySegment.ofArray(new byte[1]));
+            return true;
+        } catch (NoSuchNameException _) {
+            return true;
+        } catch (LeaseException | IllegalStateException _) {
+            return false;
+        }
     }
 
     /// What the failure of a doorbell means to a structure. A WRITE in doubt, unlike an atomic, comes with what kept the session

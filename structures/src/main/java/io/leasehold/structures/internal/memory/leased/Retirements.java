@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 /// the more somebody gives back, the more is given back at a time, by as many requests together as that takes.
 ///
 /// If the node did not carry a request out, its extents are kept and it is asked again later. If nobody knows, they are left to
-/// the heap's destruction: to ask again might free what somebody else owns by then.
+/// a sweep: to ask again might free what somebody else owns by then.
 final class Retirements {
     /// The node is asked when there are so many; the next time when there are twice as many,
     static final int BATCH = 64;
@@ -34,7 +34,7 @@ final class Retirements {
     static final long BATCH_BYTES_MAX = 2 << 20;
     /// Most extents of one request.
     static final int REQUEST_MAX = RemoteHeap.RETIRED_MAX;
-    /// Extents kept while the node cannot be asked; what comes then is left to the heap's destruction.
+    /// Extents kept while the node cannot be asked; what comes then is left to a sweep.
     static final int KEPT_MAX = 1 << 14;
     /// With so many, whoever gives one more back waits for the request that is on the way.
     static final int CROWD = KEPT_MAX / 2;
@@ -46,6 +46,7 @@ final class Retirements {
     private final String heap;
     private final Function<List<Extent>, CompletableFuture<Void>> request;
     private final LongSupplier clock;
+    private final Runnable onLeak;
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition answered = lock.newCondition();
     private List<Extent> kept = new ArrayList<>(BATCH);
@@ -58,7 +59,9 @@ final class Retirements {
 
     /// @param heap its name, for messages
     /// @param request gives extents back, all or none, at most [#REQUEST_MAX]; ends by itself in time
-    Retirements(String heap, Function<List<Extent>, CompletableFuture<Void>> request, LongSupplier clock) {
+    /// @param onLeak runs when an extent is left to a sweep
+    Retirements(String heap, Function<List<Extent>, CompletableFuture<Void>> request, LongSupplier clock, Runnable onLeak) {
+        this.onLeak = onLeak;
         this.heap = heap;
         this.request = request;
         this.clock = clock;
@@ -74,6 +77,7 @@ final class Retirements {
             }
             if (kept.size() >= KEPT_MAX) {
                 // Said when the node was asked last.
+                onLeak.run();
                 return;
             }
             kept.add(extent);
@@ -85,6 +89,20 @@ final class Retirements {
             lock.unlock();
         }
         full.forEach(this::send);
+    }
+
+    /// Starts to give back what is kept, however little it is.
+    void sendKept() {
+        List<List<Extent>> parts = List.of();
+        lock.lock();
+        try {
+            if (!kept.isEmpty() && underway == 0) {
+                parts = begin();
+            }
+        } finally {
+            lock.unlock();
+        }
+        parts.forEach(this::send);
     }
 
     /// Gives back `more` and whatever is kept, now.
@@ -173,14 +191,15 @@ final class Retirements {
             // The heap was destroyed, which freed the extents too.
             return true;
         }
+        onLeak.run();
         if (e instanceof LeaseException failure && failure.effect() == LeaseException.Effect.NONE) {
             int count = keep(extents);
-            LOG.log(Level.WARNING, "heap '" + heap + "': " + count + " ranges are kept to be given back later, at most " + KEPT_MAX
-                    + "; the rest stays allocated until the heap is destroyed", e);
+            LOG.log(Level.DEBUG, "heap '" + heap + "': " + count + " ranges are kept to be given back later, at most " + KEPT_MAX
+                    + "; the rest stays allocated until a sweep", e);
             return false;
         }
-        LOG.log(Level.WARNING, "heap '" + heap + "': " + extents.size() + " ranges may not have been given back; if so, they"
-                + " stay allocated until the heap is destroyed", e);
+        LOG.log(Level.DEBUG, "heap '" + heap + "': " + extents.size() + " ranges may not have been given back; if so, they"
+                + " stay allocated until a sweep", e);
         return true;
     }
 

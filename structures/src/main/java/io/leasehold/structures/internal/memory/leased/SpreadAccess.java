@@ -305,6 +305,17 @@ final class SpreadAccess implements Access {
         memory.giveBack(this);
     }
 
+    boolean isBloated() {
+        for (List<Part> ofStage : stages) {
+            for (Part part : ofStage) {
+                if (part.leased.isBloated()) {
+                    return true;
+                }
+            }
+        }
+        return false;
+    }
+
     void dispose() {
         for (List<Part> ofStage : stages) {
             for (Part part : ofStage) {

@@ -3,6 +3,7 @@ package io.leasehold.structures.internal.memory.leased;
 import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.HeapKind;
 import io.leasehold.lease.LeaseException;
+import io.leasehold.lease.NodeRestartedException;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.Placement;
@@ -20,8 +21,12 @@ import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReferenceArray;
@@ -44,7 +49,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Leases on chunks are numbered through over all parts, so that one number says for an access what it may rely on, wherever that
 /// is. Thread-safe.
-public final class SpreadMemory implements Memory {
+public final class SpreadMemory implements HeapMemory {
     /// The most nodes of a cluster.
     static final int NODES_MAX = 1024;
 
@@ -60,7 +65,10 @@ public final class SpreadMemory implements Memory {
     private final RemoteHeap heap;
     private final Protection protection;
     private final LeaseTerms terms;
-    private final AtomicLong grants = new AtomicLong();
+    private final AtomicLong grants;
+    private final HeapEvents events;
+    /// The parts that are open, the root's first.
+    private final List<LeasedMemory> opened = new CopyOnWriteArrayList<>();
     private final LeasedMemory home;
     private final AtomicReferenceArray<@Nullable LeasedMemory> parts = new AtomicReferenceArray<>(NODES_MAX);
     /// Why the part of a node is of no more use.
@@ -69,36 +77,35 @@ public final class SpreadMemory implements Memory {
     private final ArrayBlockingQueue<SpreadAccess> idle = new ArrayBlockingQueue<>(POOLED_ACCESSES);
     private volatile boolean closed;
 
-    private SpreadMemory(Session session, RemoteHeap heap, Protection protection, LeaseTerms terms) {
+    /// The memory whose root is that of `heap`; see [#admitRoot()].
+    public SpreadMemory(Session session, RemoteHeap heap, Protection protection, LeaseTerms terms, AtomicLong grants, HeapEvents events) {
+        this.grants = grants;
+        this.events = events;
         this.session = session;
         this.heap = heap;
         this.protection = protection;
         this.terms = terms;
         int node = heap.root().node();
-        home = part(session.on(node), heap);
+        home = part(session.on(node), heap, null);
         parts.set(node, home);
         for (int i = 0; i < LOCKS; i++) {
             opening[i] = new ReentrantLock();
         }
     }
 
-    /// The memory whose root is that of `heap`.
-    public static SpreadMemory on(Session session, RemoteHeap heap, Protection protection, LeaseTerms terms) {
-        SpreadMemory memory = new SpreadMemory(session, heap, protection, terms);
-        try {
-            long epoch = session.on(memory.node()).epoch();
-            if (!memory.isAdmitted(memory.node(), epoch)) {
-                memory.admit(memory.node(), epoch);
-            }
-            return memory;
-        } catch (RuntimeException e) {
-            memory.close();
-            throw e;
+    /// Lists the root's own node among the parts, unless another client has. Whoever opens the structure calls this first.
+    public void admitRoot() {
+        long epoch = session.on(node()).epoch();
+        if (!isAdmitted(node(), epoch)) {
+            admit(node(), epoch);
         }
     }
 
-    private LeasedMemory part(Session own, RemoteHeap ofNode) {
-        return new LeasedMemory(own, ofNode, protection, terms, SystemSources.NANOS, SystemSources.RANDOM, grants);
+    private LeasedMemory part(Session own, RemoteHeap ofNode, @Nullable LeasedMemory ofRoot) {
+        LeasedMemory part = new LeasedMemory(own, ofNode, protection, terms, SystemSources.NANOS, SystemSources.RANDOM, grants, events,
+                ofRoot);
+        opened.add(part);
+        return part;
     }
 
     /// The node that has the root.
@@ -124,7 +131,7 @@ public final class SpreadMemory implements Memory {
             }
             String loss = lost.get(node);
             if (loss != null) {
-                throw NodeUnavailableException.of(loss, null);
+                throw NodeRestartedException.of(loss);
             }
             if (closed) {
                 throw closedException();
@@ -136,7 +143,7 @@ public final class SpreadMemory implements Memory {
             if (!isAdmitted) {
                 admit(node, own.epoch());
             }
-            part = part(own, ofNode);
+            part = part(own, ofNode, home);
             parts.set(node, part);
             return part;
         } finally {
@@ -176,7 +183,7 @@ public final class SpreadMemory implements Memory {
             String loss = "what '" + heap.name() + "' had on node " + node + " was lost when the node was started anew: go on "
                     + "without it, or destroy the structure and make it anew";
             lost.set(node, loss);
-            throw NodeUnavailableException.of(loss, null);
+            throw NodeRestartedException.of(loss);
         }
     }
 
@@ -205,7 +212,7 @@ public final class SpreadMemory implements Memory {
     }
 
     void giveBack(SpreadAccess access) {
-        if (closed || !idle.offer(access)) {
+        if (closed || access.isBloated() || !idle.offer(access)) {
             access.dispose();
         }
     }
@@ -222,7 +229,43 @@ public final class SpreadMemory implements Memory {
 
     @Override
     public boolean isConnected() {
-        return home.isConnected();
+        return opened.stream().allMatch(LeasedMemory::isConnected);
+    }
+
+    @Override
+    public List<RemoteHeap> heaps() {
+        return Arrays.stream(roots()).mapToObj(root -> part(Memory.node(root)).heaps().getFirst()).toList();
+    }
+
+    @Override
+    public boolean isOutdated() {
+        return opened.stream().anyMatch(LeasedMemory::isOutdated);
+    }
+
+    @Override
+    public void flush() {
+        opened.forEach(LeasedMemory::flush);
+    }
+
+    @Override
+    public void noteLeak() {
+        opened.forEach(LeasedMemory::noteLeak);
+    }
+
+    @Override
+    public boolean isClean() {
+        return opened.stream().allMatch(LeasedMemory::isClean);
+    }
+
+    @Override
+    public boolean hasReleasedUsers() {
+        return home.hasReleasedUsers();
+    }
+
+    @Override
+    public @Nullable CompletableFuture<Boolean> awaitChange(Map<Long, Long> words, Duration timeout) {
+        LeasedMemory part = parts.get(Memory.node(words.keySet().iterator().next()));
+        return part == null ? null : part.awaitChange(words, timeout);
     }
 
     @Override
@@ -337,8 +380,11 @@ public final class SpreadMemory implements Memory {
     @Override
     public void retire(HeapKind kind, long address, int lengthBytes) {
         try {
-            part(Memory.node(address)).retire(kind, address, lengthBytes);
+            LeasedMemory part = part(Memory.node(address));
+            part.requireWriter();
+            part.retire(kind, address, lengthBytes);
         } catch (LeaseException | IllegalStateException e) {
+            noteLeak();
             LOG.log(Level.DEBUG, "'" + heap.name() + "': a block on a node that is gone was not given back", e);
         }
     }
@@ -386,11 +432,7 @@ public final class SpreadMemory implements Memory {
         for (SpreadAccess access = idle.poll(); access != null; access = idle.poll()) {
             access.dispose();
         }
-        for (int i = 0; i < NODES_MAX; i++) {
-            LeasedMemory part = parts.get(i);
-            if (part != null) {
-                part.close();
-            }
-        }
+        // The writer at the root's node is the last to close.
+        opened.reversed().forEach(LeasedMemory::close);
     }
 }

@@ -27,6 +27,8 @@ import java.util.zip.CRC32C;
 public record QueueShape(int capacity, int slots, DeliveryMode delivery, long visibilityNanos, String codec) {
     /// "LHQUEUE" and the format version.
     public static final long FORMAT = 0x4C_48_51_55_45_55_45_04L;
+    /// Format 5, to which a queue is upgraded before it gets an element over 1 MiB.
+    public static final long UPGRADED_FORMAT = FORMAT + 1;
     public static final int FORMAT_AT = 0;
     static final int CAPACITY_AT = 8;
     static final int SLOTS_AT = 12;
@@ -61,7 +63,7 @@ public record QueueShape(int capacity, int slots, DeliveryMode delivery, long vi
     /// Reads the shape from an image of the root whose format word was read before the rest.
     public static QueueShape decode(String queue, MemorySegment root) {
         long format = root.get(LONG, FORMAT_AT);
-        if (format != FORMAT) {
+        if (format != FORMAT && format != UPGRADED_FORMAT) {
             throw new IllegalArgumentException("'" + queue + "' is no queue of this version: its format is 0x"
                     + Long.toHexString(format) + ", not 0x" + Long.toHexString(FORMAT));
         }

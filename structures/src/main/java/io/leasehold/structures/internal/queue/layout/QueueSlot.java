@@ -5,9 +5,9 @@ import io.leasehold.structures.internal.memory.Memory;
 /// The two words of a slot, the place of one element in a segment.
 ///
 /// ```
-///          63      54 53      47 46        32 31                           0
+///          63 60 59 54 53     47 46        32 31                           0
 ///         +----------+----------+------------+------------------------------+
-/// run     |    0     |  count   |  length64  |            block             |
+/// run     | 0  | high|  count   |  length64  |            block             |
 ///         +----------+----------+------------+------------------------------+
 ///          63  61 60        54 53                                          0
 ///         +------+------------+---------------------------------------------+
@@ -16,7 +16,7 @@ import io.leasehold.structures.internal.memory.Memory;
 /// ```
 /// Producers change `run`, once: from 0 to the word of a *run*, `count` elements that were put together, in this slot and those
 /// after it, whose `run` stays 0. `block` is the offset of their block in the node of the segment in units of 64 bytes, `length64`
-/// its length in the same units.
+/// its length in the same units. `high` holds the upper bits of that length, and is 0 in format 4.
 ///
 /// Consumers change `hold`:
 /// ```
@@ -46,6 +46,8 @@ public final class QueueSlot {
 
     static final int LENGTH_SHIFT = 32;
     static final int LENGTH_BITS = 15;
+    static final int HIGH_LENGTH_SHIFT = 54;
+    static final int HIGH_LENGTH_BITS = 6;
     static final int RUN_COUNT_SHIFT = 47;
     static final int COUNT_BITS = 7;
     static final int STATE_SHIFT = 61;
@@ -55,6 +57,7 @@ public final class QueueSlot {
     /// A block is heavy if it has more than that for each of its elements.
     private static final int LIGHT_BYTES = 1024;
     private static final long LENGTH_MASK = (1L << LENGTH_BITS) - 1;
+    private static final long HIGH_LENGTH_MASK = (1L << HIGH_LENGTH_BITS) - 1;
     private static final long COUNT_MASK = (1L << COUNT_BITS) - 1;
     private static final long BLOCK_MASK = 0xFFFF_FFFFL;
 
@@ -67,12 +70,13 @@ public final class QueueSlot {
     /// @param lengthBytes its length, a multiple of 64
     public static long run(long block, int lengthBytes, int count) {
         int length64 = lengthBytes / Memory.GRANULE;
-        if (block <= 0 || block > BLOCK_MASK || lengthBytes % Memory.GRANULE != 0 || length64 < 1 || length64 > LENGTH_MASK
-                || count < 1 || count > RUN_MAX) {
+        if (block <= 0 || block > BLOCK_MASK || lengthBytes % Memory.GRANULE != 0 || length64 < 1
+                || length64 >>> LENGTH_BITS > HIGH_LENGTH_MASK || count < 1 || count > RUN_MAX) {
             throw new IllegalArgumentException("block " + block + " of " + lengthBytes + " bytes with " + count
                     + " elements does not fit a slot");
         }
-        return (long) count << RUN_COUNT_SHIFT | (long) length64 << LENGTH_SHIFT | block;
+        return (long) (length64 >>> LENGTH_BITS) << HIGH_LENGTH_SHIFT | (long) count << RUN_COUNT_SHIFT
+                | (length64 & LENGTH_MASK) << LENGTH_SHIFT | block;
     }
 
     public static long block(long run) {
@@ -80,7 +84,7 @@ public final class QueueSlot {
     }
 
     public static int lengthBytes(long run) {
-        return (int) (run >>> LENGTH_SHIFT & LENGTH_MASK) * Memory.GRANULE;
+        return (int) ((run >>> HIGH_LENGTH_SHIFT & HIGH_LENGTH_MASK) << LENGTH_BITS | run >>> LENGTH_SHIFT & LENGTH_MASK) * Memory.GRANULE;
     }
 
     /// How many elements a run has; 0 if the word is that of no run.

@@ -30,7 +30,7 @@ public final class RunBlocks<E> {
     public static final int ENDS_AT = 16;
     static final byte FORMAT = 2;
     /// The longest encoding of an element.
-    static final int ENCODED_BYTES_MAX = 1 << 20;
+    static final int ENCODED_BYTES_MAX = 64 << 20;
     /// Elements share a block as long as their encodings are no longer together.
     static final int TOGETHER_BYTES_MAX = 1 << 18;
 
@@ -79,6 +79,11 @@ public final class RunBlocks<E> {
     /// How many elements are in an image that [#encode] made.
     public static int count(MemorySegment image) {
         return image.get(SHORT, COUNT_AT);
+    }
+
+    /// The length of the first element's encoding in an image that [#encode] made. No other element there is long.
+    public static int firstBytes(MemorySegment image) {
+        return image.get(INT, ENDS_AT);
     }
 
     private int encodedBytes(E element) {

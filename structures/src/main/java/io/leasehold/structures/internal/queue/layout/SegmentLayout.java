@@ -81,6 +81,11 @@ public record SegmentLayout(int slots) {
         return address(pointer) + NEXT_AT;
     }
 
+    /// The address of the segment's own serial number.
+    public long serialAddress(long pointer) {
+        return address(pointer) + SERIAL_AT;
+    }
+
     /// The address of the word `run` of a slot.
     public long run(long pointer, int position) {
         if (position < 0 || position >= slots) {

@@ -2,6 +2,7 @@ package io.leasehold.structures.internal.queue.layout;
 
 import java.lang.foreign.MemorySegment;
 import java.util.BitSet;
+import java.util.function.IntConsumer;
 import java.util.function.LongConsumer;
 
 /// What a READ of the slots `[start, end)` of a segment brought. Each word is as it was at some time during the READ. Immutable.
@@ -121,8 +122,26 @@ public final class SlotPage {
         return at >= end;
     }
 
+    /// The positions of the runs whose blocks go back with the segment, although all their elements have been taken for good.
+    public BitSet spentRuns() {
+        BitSet taken = new BitSet();
+        BitSet spent = new BitSet();
+        for (int i = start; i < end; i++) {
+            if (QueueSlot.state(hold(i)) == QueueSlot.TAKEN) {
+                taken.set(i, i + QueueSlot.holdCount(hold(i)));
+            }
+        }
+        forEachRunLeft(at -> spent.set(at, taken.nextClearBit(at) >= at + QueueSlot.runCount(run(at))));
+        return spent;
+    }
+
     /// Passes on the runs whose blocks their consumers have not given back, of a segment whose elements have all been taken.
     public void forEachBlockLeft(LongConsumer runs) {
+        forEachRunLeft(at -> runs.accept(run(at)));
+    }
+
+    /// Passes on the positions of the runs whose blocks no consumer has given back, in a page that begins with its segment.
+    public void forEachRunLeft(IntConsumer positions) {
         int gone = 0;
         for (int i = start; i < end; i++) {
             if (QueueSlot.state(hold(i)) == QueueSlot.TAKEN) {
@@ -130,7 +149,7 @@ public final class SlotPage {
             }
             long run = run(i);
             if (run != 0 && !(QueueSlot.isHeavy(run) && gone >= i + QueueSlot.runCount(run))) {
-                runs.accept(run);
+                positions.accept(i);
             }
         }
     }

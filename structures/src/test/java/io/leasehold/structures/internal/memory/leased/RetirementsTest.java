@@ -28,7 +28,7 @@ final class RetirementsTest {
     /// What the next requests wait for.
     private @Nullable CompletableFuture<Void> answer;
     private long nanos;
-    private final Retirements retirements = new Retirements("heap", this::request, () -> nanos);
+    private final Retirements retirements = new Retirements("heap", this::request, () -> nanos, () -> { });
 
     private CompletableFuture<Void> request(List<Extent> extents) {
         asked.add(List.copyOf(extents));

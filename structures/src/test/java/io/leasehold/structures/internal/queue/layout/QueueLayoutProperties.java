@@ -50,10 +50,11 @@ final class QueueLayoutProperties {
         assertThat(QueueSlot.hold(QueueSlot.TAKEN, 64, -1)).isEqualTo(0b100_1000000L << 54 | (1L << 54) - 1);
         assertThat(QueueSlot.state(0)).isEqualTo(QueueSlot.FREE);
         assertThat(QueueSlot.runCount(0)).as("no run").isZero();
-        assertThatThrownBy(() -> QueueSlot.run(1, 0x8000 * 64, 1)).isInstanceOf(IllegalArgumentException.class);
+        assertThat(QueueSlot.run(1, 0x1F_8000 * 64, 1)).as("format 5").isEqualTo(0b111111_0000001L << 47 | 1);
+        assertThatThrownBy(() -> QueueSlot.run(1, 0x20_0000 * 64, 1)).isInstanceOf(IllegalArgumentException.class);
         assertThatThrownBy(() -> QueueSlot.run(1L << 32, 64, 1)).isInstanceOf(IllegalArgumentException.class);
         assertThatThrownBy(() -> QueueSlot.run(1, 64, 65)).isInstanceOf(IllegalArgumentException.class);
-        assertThat(RunBlocks.ENDS_AT + Integer.BYTES + RunBlocks.ENCODED_BYTES_MAX).isLessThan(0x7FFF * 64);
+        assertThat(RunBlocks.ENDS_AT + Integer.BYTES + RunBlocks.ENCODED_BYTES_MAX).isLessThan(0x1F_FFFF * 64);
         assertThat(QueueSlot.isHeavy(QueueSlot.run(1, 64 * 64, 4))).isFalse();
         assertThat(QueueSlot.isHeavy(QueueSlot.run(1, 65 * 64, 4))).isTrue();
     }

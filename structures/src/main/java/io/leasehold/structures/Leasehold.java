@@ -1,0 +1,196 @@
+package io.leasehold.structures;
+
+import com.google.common.base.CharMatcher;
+import com.google.common.collect.MapMaker;
+import io.leasehold.lease.Cluster;
+import io.leasehold.lease.MemoryNode;
+import io.leasehold.lease.NodeOptions;
+import io.leasehold.lease.Session;
+import io.leasehold.lease.SessionOptions;
+import java.util.Collections;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/// A client of a memory node or a cluster, which opens maps and queues by name and reconnects by itself. Thread-safe.
+///
+/// ```java
+/// try (Leasehold client = Leasehold.connect("db1:7471")) {
+///     RemoteHashMap<String, Long> stock = client.map("stock", Codec.UTF_8, Codec.LONG).open();
+///     RemoteQueue<String> orders = client.queue("orders", Codec.UTF_8).open();
+/// }
+/// ```
+public final class Leasehold implements AutoCloseable {
+    private static final long EMBEDDED_BYTES = 256 << 20;
+
+    private final Session session;
+    /// What the client has opened besides its session, such as an embedded node.
+    private final Runnable closeRest;
+    /// Weak keys compare by reference, which a map's own `equals` does not, and let go of handles that the program has dropped.
+    private final Set<RemoteHashMap<?, ?>> maps = Collections.newSetFromMap(new MapMaker().weakKeys().makeMap());
+    private final Set<RemoteQueue<?>> queues = Collections.newSetFromMap(new MapMaker().weakKeys().makeMap());
+    private final AtomicBoolean isClosed = new AtomicBoolean();
+
+    private Leasehold(Session session, Runnable closeRest) {
+        this.session = session;
+        this.closeRest = closeRest;
+    }
+
+    /// Connects with the default options; see [Builder#nodes(String)].
+    ///
+    /// @throws io.leasehold.lease.NodeUnavailableException if no node can be reached
+    public static Leasehold connect(String nodes) {
+        return builder().nodes(nodes).connect();
+    }
+
+    /// Starts a node of 256 MiB in this process, which ends with the client.
+    public static Leasehold embedded() {
+        return builder().embedded(NodeOptions.ofMemory(EMBEDDED_BYTES)).connect();
+    }
+
+    /// Returns a builder for a client with other options.
+    public static Builder builder() {
+        return new Builder();
+    }
+
+    /// Begins to open the map `name`.
+    public <K, V> MapBuilder<K, V> map(String name, Codec<K> keys, Codec<V> values) {
+        return new MapBuilder<>(this, name, keys, values);
+    }
+
+    /// Begins to open the queue `name`.
+    public <E> QueueBuilder<E> queue(String name, Codec<E> codec) {
+        return new QueueBuilder<>(this, name, codec);
+    }
+
+    /// See [RemoteHashMap#destroy].
+    public void destroyMap(String name) {
+        RemoteHashMap.destroy(session, name);
+    }
+
+    /// See [RemoteQueue#destroy].
+    public void destroyQueue(String name) {
+        RemoteQueue.destroy(session, name);
+    }
+
+    /// The session that the client connected, for raw leases and reports. It may have ended since: see [Session#successor].
+    public Session session() {
+        return session;
+    }
+
+    <K, V> RemoteHashMap<K, V> own(RemoteHashMap<K, V> map) {
+        maps.add(map);
+        return map;
+    }
+
+    <E> RemoteQueue<E> own(RemoteQueue<E> queue) {
+        queues.add(queue);
+        return queue;
+    }
+
+    /// Closes the handles that are still open, the session, and an embedded node. Closing twice is harmless.
+    @Override
+    public void close() {
+        if (isClosed.compareAndSet(false, true)) {
+            try {
+                queues.forEach(RemoteQueue::close);
+                maps.forEach(RemoteHashMap::close);
+            } finally {
+                session.close();
+                closeRest.run();
+            }
+        }
+    }
+
+    /// Says where and how a client connects. The last of [#nodes], [#cluster] and [#embedded] counts. Not thread-safe.
+    public static final class Builder {
+        private @Nullable Function<Builder, Leasehold> target;
+        private SessionOptions options = SessionOptions.defaults();
+        private @Nullable ConnectionListener listener;
+
+        private Builder() {
+        }
+
+        /// Connects to `host:port`, or to the cluster of a list such as `db1:7471,db2:7471`, whose nodes were started with the numbers 0,
+        /// 1 and so on in that order. A cluster has its own namespace, apart from that of each single node.
+        ///
+        /// @throws IllegalArgumentException if the list is empty, or an address is malformed or repeated
+        public Builder nodes(String nodes) {
+            // A fixed list holds nothing that needs closing.
+            Cluster listed = Cluster.parse(nodes);
+            if (listed.members().size() > 1) {
+                return cluster(listed);
+            }
+            String node = CharMatcher.anyOf(",;").or(CharMatcher.whitespace()).trimFrom(nodes);
+            target = builder -> builder.watched(new Leasehold(Session.connect(node, builder.options), () -> { }), null);
+            return this;
+        }
+
+        /// Connects to a cluster, such as one found by [io.leasehold.lease.Discovery], which the caller closes after the client.
+        public Builder cluster(Cluster cluster) {
+            Objects.requireNonNull(cluster, "cluster");
+            target = builder -> builder.watched(new Leasehold(Session.connect(cluster, builder.options), () -> { }), cluster);
+            return this;
+        }
+
+        /// Starts a node in this process, which ends with the client.
+        public Builder embedded(NodeOptions nodeOptions) {
+            Objects.requireNonNull(nodeOptions, "nodeOptions");
+            target = builder -> {
+                MemoryNode node = MemoryNode.start(nodeOptions);
+                try {
+                    return builder.watched(new Leasehold(Session.connect(node.address(), builder.options), node::close), null);
+                } catch (RuntimeException e) {
+                    node.close();
+                    throw e;
+                }
+            };
+            return this;
+        }
+
+        /// Replaces all options of the session, including a principal that was set before.
+        public Builder options(SessionOptions all) {
+            options = Objects.requireNonNull(all, "options");
+            return this;
+        }
+
+        /// Sets the name that the nodes' policy sees.
+        public Builder principal(String principal) {
+            return options(options.withPrincipal(principal));
+        }
+
+        /// Reports the state of each node's connection. The client then stays connected to all nodes, also while it is idle.
+        public Builder listener(ConnectionListener connectionListener) {
+            listener = Objects.requireNonNull(connectionListener, "listener");
+            return this;
+        }
+
+        /// Connects.
+        ///
+        /// @throws io.leasehold.lease.NodeUnavailableException if no node can be reached
+        /// @throws IllegalStateException if the builder was not told where to connect
+        public Leasehold connect() {
+            if (target == null) {
+                throw new IllegalStateException("say where to connect, by nodes(…), cluster(…) or embedded(…)");
+            }
+            return target.apply(this);
+        }
+
+        private Leasehold watched(Leasehold client, @Nullable Cluster cluster) {
+            ConnectionListener told = listener;
+            if (told != null) {
+                Set<Integer> watched = ConcurrentHashMap.newKeySet();
+                Runnable watchNew = () -> client.session.nodes().stream().filter(watched::add)
+                        .forEach(node -> new ConnectionWatch(client.session, node, told, client.isClosed::get).start());
+                if (cluster != null) {
+                    cluster.onChange(watchNew);
+                }
+                watchNew.run();
+            }
+            return client;
+        }
+    }
+}

@@ -1,0 +1,59 @@
+package io.leasehold.structures;
+
+import java.time.Duration;
+import java.util.Objects;
+
+/// Opens a map of a [Leasehold] client. Not thread-safe.
+///
+/// @param <K> the keys
+/// @param <V> the values
+public final class MapBuilder<K, V> {
+    private final Leasehold client;
+    private final String name;
+    private final Codec<K> keys;
+    private final Codec<V> values;
+    private MapOptions options = MapOptions.defaults();
+    private boolean recreates;
+
+    MapBuilder(Leasehold client, String name, Codec<K> keys, Codec<V> values) {
+        this.client = client;
+        this.name = Objects.requireNonNull(name, "name");
+        this.keys = Objects.requireNonNull(keys, "keys");
+        this.values = Objects.requireNonNull(values, "values");
+    }
+
+    /// Replaces all options, including those that were set before.
+    public MapBuilder<K, V> options(MapOptions all) {
+        options = Objects.requireNonNull(all, "options");
+        return this;
+    }
+
+    /// Sets how long an operation may take, including its wait for an unreachable node.
+    public MapBuilder<K, V> timeout(Duration timeout) {
+        return options(options.withTimeout(timeout));
+    }
+
+    /// Sets the time to live of entries that are written without one.
+    public MapBuilder<K, V> timeToLive(Duration timeToLive) {
+        return options(options.withTimeToLive(timeToLive));
+    }
+
+    /// Keeps values that the handle has read.
+    public MapBuilder<K, V> nearCache(NearCache cache) {
+        return options(options.withNearCache(cache));
+    }
+
+    /// Has the handle go on with an empty map when this one is destroyed, or is lost with a restarted node. That suits caches. In a
+    /// cluster the handle also discards what the other nodes still hold.
+    public MapBuilder<K, V> recreateIfLost() {
+        recreates = true;
+        return this;
+    }
+
+    /// Opens the map, and creates it if there is none. The client closes the handle unless the caller does so first.
+    ///
+    /// @throws IllegalArgumentException if the map exists with other codecs
+    public RemoteHashMap<K, V> open() {
+        return client.own(RemoteHashMap.open(client.session(), name, keys, values, options, recreates));
+    }
+}

@@ -1,0 +1,15 @@
+package io.leasehold.structures.internal.handle;
+
+import io.leasehold.structures.internal.memory.Memory;
+import io.leasehold.structures.internal.memory.Sweeper;
+
+/// The operations of a structure, bound to one [Memory].
+///
+/// @param <E> the implementing type
+public interface Engine<E extends Engine<E>> {
+    /// Returns the same structure on another memory, with the caches and hints of this one. It does not ask the node.
+    E on(Memory memory);
+
+    /// Returns the structure's part in one sweep.
+    Sweeper sweeper();
+}

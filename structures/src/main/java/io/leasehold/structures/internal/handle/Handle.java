@@ -1,0 +1,257 @@
+package io.leasehold.structures.internal.handle;
+
+import io.leasehold.lease.AccessDeniedException;
+import io.leasehold.lease.CapacityException;
+import io.leasehold.lease.LeaseException;
+import io.leasehold.structures.internal.async.HandleTimer;
+import io.leasehold.structures.internal.memory.Memory;
+import io.leasehold.structures.internal.memory.leased.HeapEvents;
+import io.leasehold.structures.internal.memory.leased.HeapMemory;
+import io.leasehold.structures.internal.memory.leased.SpreadMemory;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/// A program's hold on one structure, which outlives sessions. Thread-safe.
+///
+/// It makes an [Attachment] when an operation needs one. It retires that when a session is replaced, when a sweep recalls it, and when it
+/// has been idle. An operation that failed without effect runs again on the next attachment. One that is in doubt does not: its block may
+/// have been swept and reused since, so remote memory no longer tells whether it took effect.
+///
+/// @param <E> the engine
+public final class Handle<E extends Engine<E>> implements Calls<E> {
+    private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+    private static final int IDLE_TICKS = 8;
+    /// An attachment that may have leaked is retired at this age, so that the node learns of it. Flapping links then cause few sweeps.
+    private static final int LEAKY_TICKS = 20;
+    private static final Duration CLOSE_WAIT = Duration.ofSeconds(1);
+
+    private final String name;
+    private final Duration timeout;
+    /// `null` for a handle that keeps the one memory that it was given.
+    private final @Nullable Sweeps<E> sweeps;
+    private final @Nullable Origin origin;
+    private final ReentrantLock lock = new ReentrantLock();
+    private volatile Attachment<E> current;
+    private volatile boolean isClosed;
+
+    private Handle(String name, Memory memory, E engine) {
+        this.name = name;
+        timeout = Duration.ZERO;
+        origin = null;
+        sweeps = null;
+        current = new Attachment<>(memory, engine);
+    }
+
+    private Handle(String name, Origin origin, Duration timeout, Function<Memory, E> opening) {
+        this.name = name;
+        this.origin = origin;
+        this.timeout = timeout;
+        sweeps = new Sweeps<>(name, origin, timeout);
+        current = attach(origin, memory -> {
+            if (memory instanceof SpreadMemory spread) {
+                spread.admitRoot();
+            }
+            return opening.apply(memory);
+        });
+        current.noteUse();
+        sweeps.start(() -> current.engine);
+    }
+
+    /// Returns a handle that uses `memory` until it is closed, and never retries.
+    public static <E extends Engine<E>> Handle<E> on(String name, Memory memory, E engine) {
+        return new Handle<>(name, memory, engine);
+    }
+
+    /// Opens a structure.
+    ///
+    /// @param name for messages
+    /// @param opening reads or creates the structure's root
+    public static <E extends Engine<E>> Handle<E> open(String name, Origin origin, Duration timeout, Function<Memory, E> opening) {
+        return new Handle<>(name, origin, timeout, opening);
+    }
+
+    private Attachment<E> attach(Origin from, Function<Memory, E> engine) {
+        AtomicReference<@Nullable Attachment<E>> made = new AtomicReference<>();
+        HeapMemory memory = from.attach(new HeapEvents(() -> {
+            Attachment<E> recalled = made.get();
+            if (recalled != null) {
+                recalled.retire();
+            }
+        }, Objects.requireNonNull(sweeps).onNotice()));
+        try {
+            Attachment<E> attachment = new Attachment<>(memory, engine.apply(memory));
+            made.set(attachment);
+            tickLater(attachment, memory, 0, IDLE_TICKS);
+            return attachment;
+        } catch (RuntimeException e) {
+            memory.noteLeak();
+            memory.close();
+            throw e;
+        }
+    }
+
+    @SuppressWarnings("FutureReturnValueIgnored") // The ticks end with the attachment.
+    private void tickLater(Attachment<E> attachment, HeapMemory memory, int age, int idleTicks) {
+        HandleTimer.after(TICK_NANOS, () -> {
+            int idle = attachment.takeUse() ? 0 : idleTicks + 1;
+            if ((idle >= IDLE_TICKS && !attachment.isBusy()) || (age >= LEAKY_TICKS && !memory.isClean()) || memory.isOutdated()) {
+                attachment.retire();
+            }
+            if (attachment.enter()) {
+                try {
+                    memory.flush();
+                } finally {
+                    attachment.leave();
+                }
+                tickLater(attachment, memory, Math.min(age + 1, LEAKY_TICKS), idle);
+            }
+        });
+    }
+
+    private Attachment<E> enter() {
+        Attachment<E> attachment = current;
+        while (!attachment.enter()) {
+            attachment = reattach();
+        }
+        return attachment;
+    }
+
+    private Attachment<E> reattach() {
+        lock.lock();
+        try {
+            if (isClosed || origin == null) {
+                throw new IllegalStateException("structure '" + name + "' is closed");
+            }
+            if (current.isRetired()) {
+                current = attach(origin, current.engine::on);
+            }
+            return current;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    @Override
+    public <A, T extends @Nullable Object> T call(A argument, BiFunction<E, A, T> step) {
+        return call(argument, step, true);
+    }
+
+    @Override
+    public <T extends @Nullable Object> T onHandle(Function<Handle<E>, T> use) {
+        return use.apply(this);
+    }
+
+    /// As [#call(Function)], but it fails at once at an unreachable node unless it `waits`.
+    public <T extends @Nullable Object> T call(boolean waits, Function<E, T> step) {
+        return call(step, (engine, function) -> function.apply(engine), waits);
+    }
+
+    private <A, T extends @Nullable Object> T call(A argument, BiFunction<E, A, T> step, boolean waits) {
+        Outage outage = null;
+        while (true) {
+            Attachment<E> attachment = null;
+            try {
+                attachment = enter();
+                attachment.noteUse();
+                return apply(attachment, argument, step);
+            } catch (LeaseException e) {
+                if (sweeps == null || e.effect() == LeaseException.Effect.UNKNOWN) {
+                    throw e;
+                }
+                outage = outage != null ? outage : new Outage(name, timeout);
+                if (e instanceof CapacityException && attachment != null) {
+                    if (outage.isOver() || !makeRoom(sweeps, attachment)) {
+                        throw e;
+                    }
+                } else {
+                    boolean isLost = attachment != null && !attachment.memory.isConnected();
+                    // A caller that does not wait still tries a successor that is there already.
+                    outage.sitOut(e, isLost, waits || (attachment != null && isLost && attachment.isRetired()));
+                }
+            }
+        }
+    }
+
+    private <A, T extends @Nullable Object> T apply(Attachment<E> attachment, A argument, BiFunction<E, A, T> step) {
+        try {
+            return step.apply(attachment.engine, argument);
+        } catch (LeaseException e) {
+            if (origin != null && attachment.memory instanceof HeapMemory memory) {
+                // These come from requests of their own, before an operation has anything at stake.
+                if (!(e instanceof CapacityException || e instanceof AccessDeniedException)) {
+                    memory.noteLeak();
+                }
+                if (memory.isOutdated()) {
+                    attachment.retire();
+                }
+            }
+            throw e;
+        } finally {
+            attachment.leave();
+        }
+    }
+
+    /// Gives back all that the handle holds, and sweeps if that may free more.
+    ///
+    /// @return whether the operation that lacked memory on `failed` should run again
+    private boolean makeRoom(Sweeps<E> sweeper, Attachment<E> failed) {
+        return sweeper.relieve(failed.isRetired(), () -> {
+            failed.retireAndClose();
+            failed.awaitClosed(CLOSE_WAIT);
+        });
+    }
+
+    /// Applies `step` once for a chore of the handle itself, which neither waits for a node nor keeps the handle from being idle.
+    public <T extends @Nullable Object> T inBackground(Function<E, T> step) {
+        return apply(enter(), step, (engine, function) -> function.apply(engine));
+    }
+
+    /// The engine that was used last, for what needs no remote memory.
+    public E engine() {
+        return current.engine;
+    }
+
+    /// Whether it reconnects, and can wait at the node.
+    public boolean hasSession() {
+        return origin != null;
+    }
+
+    /// The name of the structure's heap.
+    public String heapName() {
+        return Objects.requireNonNull(origin).heapName();
+    }
+
+    @Override
+    public Handle<E> handle() {
+        return this;
+    }
+
+    /// Lets go of a structure that is gone. Later calls still fail with what has become of it.
+    void abandon() {
+        current.retire();
+    }
+
+    @Override
+    public void close() {
+        lock.lock();
+        try {
+            isClosed = true;
+        } finally {
+            lock.unlock();
+        }
+        if (sweeps != null) {
+            sweeps.close();
+        }
+        current.retireAndClose();
+        if (!current.isBusy()) {
+            // The timer may be closing it, and the caller may close the session next.
+            current.awaitClosed(CLOSE_WAIT);
+        }
+    }
+}

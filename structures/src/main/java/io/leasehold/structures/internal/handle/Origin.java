@@ -1,0 +1,53 @@
+package io.leasehold.structures.internal.handle;
+
+import io.leasehold.lease.RemoteHeap;
+import io.leasehold.lease.Session;
+import io.leasehold.structures.Protection;
+import io.leasehold.structures.internal.memory.leased.HeapEvents;
+import io.leasehold.structures.internal.memory.leased.HeapMemory;
+import io.leasehold.structures.internal.memory.leased.LeaseTerms;
+import io.leasehold.structures.internal.memory.leased.LeasedMemory;
+import io.leasehold.structures.internal.memory.leased.SpreadMemory;
+import io.leasehold.structures.internal.memory.leased.SystemSources;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicLong;
+
+/// Where a handle's memories come from: one structure, and the session through which the program opened it. Thread-safe.
+public final class Origin {
+    private final Session session;
+    private final RemoteHeap heap;
+    private final Protection protection;
+    private final LeaseTerms terms;
+    /// All memories number their leases together, so what one has cached tells the next which of its leases are old enough.
+    private final AtomicLong grants = new AtomicLong();
+
+    public Origin(Session session, RemoteHeap heap, Protection protection, LeaseTerms terms) {
+        this.session = session;
+        this.heap = heap;
+        this.protection = protection;
+        this.terms = terms;
+    }
+
+    /// The name of the structure's heap, which in a cluster no other structure has had.
+    public String heapName() {
+        return heap.name();
+    }
+
+    /// Returns a memory on the sessions that are open now.
+    ///
+    /// @throws NodeUnavailableException if the root's node is being reconnected, or has restarted
+    HeapMemory attach(HeapEvents events) {
+        return attach(protection, events);
+    }
+
+    /// A sweep reads all of the structure, so leases on single blocks would only make it slow.
+    HeapMemory attachForSweep() {
+        return attach(Protection.STRUCTURE, HeapEvents.IGNORED);
+    }
+
+    private HeapMemory attach(Protection wanted, HeapEvents events) {
+        Session now = session.successor(Duration.ZERO);
+        return now.isOfCluster() ? new SpreadMemory(now, heap.in(now), wanted, terms, grants, events)
+                : new LeasedMemory(now, heap.in(now), wanted, terms, SystemSources.NANOS, SystemSources.RANDOM, grants, events, null);
+    }
+}

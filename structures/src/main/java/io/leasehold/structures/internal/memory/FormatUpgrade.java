@@ -1,0 +1,60 @@
+package io.leasehold.structures.internal.memory;
+
+import io.leasehold.lease.OutcomeUnknownException;
+import java.time.Duration;
+
+/// Moves a structure to its next format when it first needs that. Until then 0.1.0 clients can open it. Thread-safe.
+public final class FormatUpgrade {
+    /// Completes a message that names what needed the upgrade.
+    public static final String OBSTACLE = "while the node or a client of the structure is of version 0.1.0; upgrade that first";
+    /// The longest value or element in a format of 0.1.0.
+    public static final int RELEASED_VALUE_BYTES_MAX = 1 << 20;
+
+    private final long from;
+    private final long to;
+    private final Duration timeout;
+    private volatile boolean isDone;
+
+    /// @param from the root's first word in the format of 0.1.0
+    public FormatUpgrade(long from, long to, Duration timeout) {
+        this.from = from;
+        this.to = to;
+        this.timeout = timeout;
+    }
+
+    /// Comes before a value or element is stored.
+    ///
+    /// @throws IllegalArgumentException if its length needs the next format, and that must wait
+    public void requireFor(Memory memory, int valueBytes) {
+        if (valueBytes > RELEASED_VALUE_BYTES_MAX && !tryUpgrade(memory)) {
+            throw new IllegalArgumentException(valueBytes + " bytes are more than the limit of " + RELEASED_VALUE_BYTES_MAX + " "
+                    + OBSTACLE);
+        }
+    }
+
+    /// Returns whether the next format may be used.
+    public boolean tryUpgrade(Memory memory) {
+        if (!isDone && !memory.hasReleasedUsers()) {
+            swap(memory);
+            // A client that opened the structure just before the swap has leased its root, so the node knows of it.
+            isDone |= !memory.hasReleasedUsers();
+        }
+        return isDone;
+    }
+
+    private void swap(Memory memory) {
+        RetryBudget budget = new RetryBudget(memory.clock(), "upgrading the format", timeout);
+        try (Access access = memory.access()) {
+            while (true) {
+                try {
+                    access.compareAndSwap(memory.root(), from, to);
+                    access.execute();
+                    return;
+                } catch (StaleAccess | OutcomeUnknownException e) {
+                    budget.retry("swap", e);
+                    access.restart();
+                }
+            }
+        }
+    }
+}

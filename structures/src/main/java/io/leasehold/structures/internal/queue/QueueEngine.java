@@ -1,0 +1,123 @@
+package io.leasehold.structures.internal.queue;
+
+import io.leasehold.lease.LeaseException;
+import io.leasehold.structures.Codec;
+import io.leasehold.structures.QueueOptions;
+import io.leasehold.structures.internal.handle.Engine;
+import io.leasehold.structures.internal.memory.FormatUpgrade;
+import io.leasehold.structures.internal.memory.Memory;
+import io.leasehold.structures.internal.memory.Sweeper;
+import io.leasehold.structures.internal.queue.layout.QueueRoot;
+import io.leasehold.structures.internal.queue.layout.QueueShape;
+import io.leasehold.structures.internal.queue.layout.RunBlocks;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+
+/// The operations of a queue on one memory. Thread-safe.
+public final class QueueEngine<E> implements Engine<QueueEngine<E>> {
+    private final Segments segments;
+    private final RunBlocks<E> blocks;
+    private final FormatUpgrade upgrade;
+    private final Duration timeout;
+    private final @Nullable Room room;
+    private final QueueTail tail;
+    private final QueueHead<E> head;
+    private final QueueScan<E> scan;
+
+    private QueueEngine(Segments segments, RunBlocks<E> blocks, FormatUpgrade upgrade, Duration timeout) {
+        this.segments = segments;
+        this.blocks = blocks;
+        this.upgrade = upgrade;
+        this.timeout = timeout;
+        room = segments.shape.isBounded() ? new Room(segments) : null;
+        tail = new QueueTail(segments, room, timeout.toNanos());
+        head = new QueueHead<>(segments, blocks, timeout.toNanos());
+        scan = new QueueScan<>(segments, blocks, timeout.toNanos());
+    }
+
+    /// Opens the queue in `memory`, and creates it if there is none.
+    ///
+    /// @param isStrict whether a queue that exists must have been created with `options`
+    public static <E> QueueEngine<E> open(Memory memory, String name, Codec<E> codec, QueueOptions options, boolean isStrict) {
+        QueueShape asked = QueueShape.of(options, codec);
+        QueueShape shape = QueueRoot.open(memory, name, asked, options.timeout());
+        if (isStrict) {
+            shape.requireSame(name, asked);
+        } else {
+            shape.requireCodec(name, codec.name());
+        }
+        return new QueueEngine<>(new Segments(memory, shape), new RunBlocks<>(codec, shape.codecId()),
+                new FormatUpgrade(QueueShape.FORMAT, QueueShape.UPGRADED_FORMAT, options.timeout()), options.timeout());
+    }
+
+    @Override
+    public QueueEngine<E> on(Memory memory) {
+        QueueEngine<E> next = new QueueEngine<>(new Segments(memory, segments), blocks, upgrade, timeout);
+        next.tail.continueFrom(tail);
+        next.head.continueFrom(head);
+        return next;
+    }
+
+    @Override
+    public Sweeper sweeper() {
+        return new QueueSweeper(segments, timeout);
+    }
+
+    public Memory memory() {
+        return segments.memory;
+    }
+
+    public QueueShape shape() {
+        return segments.shape;
+    }
+
+    public QueueScan<E> scan() {
+        return scan;
+    }
+
+    /// See [Segments#nextTag()].
+    public long nextTag() {
+        return segments.nextTag();
+    }
+
+    /// Puts elements in order until the queue is full.
+    ///
+    /// @param published how many of the first are in the queue; it is updated also if the call throws
+    /// @return whether all are
+    public boolean put(List<E> elements, AtomicInteger published) {
+        segments.memory.requireWritable();
+        Outgoing<E> outgoing = new Outgoing<>(segments.memory, blocks, upgrade, elements.subList(published.get(), elements.size()));
+        boolean mayBePut = true;
+        try {
+            tail.put(outgoing);
+            mayBePut = false;
+        } catch (LeaseException e) {
+            mayBePut = e.effect() == LeaseException.Effect.UNKNOWN;
+            throw e;
+        } finally {
+            published.addAndGet(outgoing.published());
+            if (!mayBePut) {
+                outgoing.abandon();
+            }
+        }
+        return outgoing.left() == 0;
+    }
+
+    /// See [QueueHead#take].
+    public boolean take(int most, List<Taken<E>> harvest) {
+        return head.take(most, harvest);
+    }
+
+    /// See [QueueHead#vacancy()].
+    Map<Long, Long> vacancy() {
+        return head.vacancy();
+    }
+
+    /// See [Room#front()].
+    Map<Long, Long> front() {
+        return room == null ? Map.of() : room.front();
+    }
+}

@@ -1,0 +1,159 @@
+package io.leasehold.structures;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.leasehold.lease.CapacityException;
+import io.leasehold.lease.NodeOptions;
+import io.leasehold.lease.Session;
+import io.leasehold.rdma.Link;
+import io.leasehold.testkit.Await;
+import io.leasehold.testsupport.Tier;
+import java.time.Duration;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// Memory that holds no data goes back to the node, and serves any structure.
+@Timeout(180)
+final class MemoryReturnTest {
+    private static final String SHAPES = "shapes";
+    private static final Duration LONG = Duration.ofSeconds(90);
+    private static final long MIB = 1 << 20;
+    private static final int VALUE_BYTES = 4000;
+
+    /// Each case waits several seconds for leases to lapse, so the quick tier runs only the cluster, which includes what one node does.
+    static Stream<Arguments> shapes() {
+        return Tier.of(Stream.of(Arguments.of(3, Link.TCP)), Deployment.shapes());
+    }
+
+    /// The nodes have 12 MiB together.
+    private static Deployment small(int nodes, Link link) {
+        return new Deployment(nodes, link, NodeOptions.ofMemory(12 * MIB / nodes));
+    }
+
+    private static RemoteHashMap<Integer, byte[]> map(Session session, String name) {
+        return RemoteHashMap.open(session, name, Codec.INT, Codec.BYTES, MapOptions.defaults().withGroupsPerSubtable(8).withTimeout(LONG));
+    }
+
+    private static byte[] value(int key) {
+        byte[] value = new byte[VALUE_BYTES];
+        new SplittableRandom(key).nextBytes(value);
+        return value;
+    }
+
+    /// A full node refuses in time, so a program that expects memory soon tries again.
+    private static void fill(RemoteHashMap<Integer, byte[]> map, int count) {
+        for (int key = 0; key < count; key++) {
+            int next = key;
+            Await.until(LONG, "room for entry " + key, () -> fits(() -> map.set(next, value(next))));
+        }
+    }
+
+    private static boolean fits(Runnable write) {
+        try {
+            write.run();
+            return true;
+        } catch (CapacityException _) {
+            return false;
+        }
+    }
+
+    @ParameterizedTest
+    @MethodSource(SHAPES)
+    void aClearedMapGivesItsMemoryBack_andAnIdleOneItsLeases(int nodes, Link link) {
+        try (Deployment deployment = small(nodes, link); var map = map(deployment.connect(Deployment.WRITER), "map")) {
+            fill(map, 2_000);
+            map.clear();
+
+            Await.until(LONG, "the memory and the leases", () -> deployment.heapBytes() < MIB / 2 && deployment.leases() == 0);
+            map.set(1, value(1));
+            assertThat(map.get(1)).isEqualTo(value(1));
+        }
+    }
+
+    @ParameterizedTest
+    @MethodSource(SHAPES)
+    void aSparseMapIsCompactedForAnother(int nodes, Link link) {
+        try (Deployment deployment = small(nodes, link); var sparse = map(deployment.connect(Deployment.WRITER), "sparse");
+                var other = map(deployment.connect(Deployment.WRITER), "other")) {
+            fill(sparse, 2_000);
+            sparse.removeAll(IntStream.range(0, 2_000).filter(key -> key % 10 != 0).boxed().toList());
+
+            fill(other, 2_000);
+
+            assertThat(sparse).hasSize(200).allSatisfy((key, value) -> assertThat(value).isEqualTo(value(key)));
+            assertThat(other).hasSize(2_000).allSatisfy((key, value) -> assertThat(value).isEqualTo(value(key)));
+        }
+    }
+
+    @ParameterizedTest
+    @MethodSource(SHAPES)
+    void whatDeadWritersHeldIsReclaimed(int nodes, Link link) {
+        try (Deployment deployment = new Deployment(nodes, link)) {
+            for (int i = 0; i < 4; i++) {
+                // The session ends under its open handles, as when the process is killed.
+                try (Session dying = deployment.connect(Deployment.WRITER)) {
+                    var map = map(dying, "map");
+                    var queue = RemoteQueue.open(dying, "queue", Codec.BYTES);
+                    for (int write = 0; write < 400; write++) {
+                        map.set(write % 16, value(write % 16));
+                        queue.add(value(write));
+                        queue.remove();
+                    }
+                }
+            }
+            assertThat(deployment.heapBytes()).isGreaterThan(2 * MIB);
+            Session heir = deployment.connect(Deployment.WRITER);
+            try (var map = map(heir, "map"); var queue = RemoteQueue.open(heir, "queue", Codec.BYTES)) {
+                queue.add(value(7));
+
+                // The element keeps its chunk of up to 512 KiB.
+                Await.until(LONG, "the sweeps", () -> deployment.heapBytes() < MIB);
+
+                assertThat(map).hasSize(16).allSatisfy((key, value) -> assertThat(value).isEqualTo(value(key)));
+                assertThat(queue.poll()).isEqualTo(value(7));
+            }
+        }
+    }
+
+    @Test
+    void aFullNodeAllowsReadsAndRemovals_andReusesWhatWasRemoved() {
+        try (Deployment deployment = small(1, Link.TCP); var map = map(deployment.connect(Deployment.WRITER), "map");
+                var other = map(deployment.connect(Deployment.WRITER), "map")) {
+            AtomicInteger count = new AtomicInteger();
+            while (fits(() -> map.set(count.get(), value(count.get())))) {
+                count.incrementAndGet();
+            }
+            assertThat((long) count.get() * VALUE_BYTES).isGreaterThan(12 * MIB * 9 / 10);
+
+            assertThat(other.get(1)).isEqualTo(value(1));
+            assertThat(other.remove(1)).isEqualTo(value(1));
+
+            // The reader stays busy, so its leases would not lapse by themselves.
+            Await.until(LONG, "room for one entry", () -> other.containsKey(2) && fits(() -> map.set(1, value(1))));
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void elementsThatShareABlockDoNotFillAnEmptyQueue(boolean isAcknowledged) {
+        QueueOptions options = isAcknowledged ? QueueOptions.unbounded().acknowledged(LONG) : QueueOptions.unbounded();
+        try (Deployment deployment = small(1, Link.TCP);
+                var queue = RemoteQueue.open(deployment.connect(Deployment.WRITER), "queue", Codec.BYTES, options)) {
+            // One segment's worth of these would take 100 MiB.
+            List<byte[]> pair = List.of(new byte[50_000], new byte[50_001]);
+            for (int i = 0; i < 150; i++) {
+                Await.until(LONG, "room for pair " + i, () -> fits(() -> queue.addAll(pair)));
+                assertThat(List.of(queue.poll().length, queue.poll().length)).containsExactly(50_000, 50_001);
+            }
+        }
+    }
+}

@@ -1,0 +1,145 @@
+package io.leasehold.structures;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+
+import io.leasehold.lease.AccessRight;
+import io.leasehold.lease.HeapKind;
+import io.leasehold.lease.HeapWriter;
+import io.leasehold.lease.Lease;
+import io.leasehold.lease.NodeOptions;
+import io.leasehold.lease.RemoteHeap;
+import io.leasehold.lease.Session;
+import io.leasehold.rdma.Link;
+import io.leasehold.structures.internal.map.layout.MapRoot;
+import io.leasehold.testkit.Await;
+import io.leasehold.testsupport.Tier;
+import java.lang.foreign.MemorySegment;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/// Small structures are small, they grow without tuning, and large values fit.
+@Timeout(180)
+final class SizesTest {
+    private static final String SHAPES = "io.leasehold.structures.Deployment#shapes";
+    private static final Duration LONG = Duration.ofSeconds(60);
+    private static final int LIMIT = 64 << 20;
+    private static final int GARBAGE_BYTES = 8 << 20;
+
+    @ParameterizedTest
+    @MethodSource(SHAPES)
+    void aStructureWithOneEntryTakesAtMost64KiB(int nodes, Link link) {
+        try (Deployment deployment = new Deployment(nodes, link)) {
+            Session session = deployment.connect(Deployment.WRITER);
+            for (int i = 0; i < 6; i++) {
+                long before = deployment.heapBytes();
+                if (i % 2 == 0) {
+                    RemoteHashMap.open(session, "tenant " + i, Codec.INT, Codec.INT).put(i, i);
+                } else {
+                    RemoteQueue.open(session, "tenant " + i, Codec.INT).add(i);
+                }
+                assertThat(deployment.heapBytes() - before).isBetween(1L, 64L << 10);
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @MethodSource("nodeCounts")
+    void theDirectoryMovesOutOfTheRootUnderConcurrentWriters(int nodes) {
+        // With subtables of 42 slots, the root's directory serves about 25,000 entries.
+        MapOptions options = MapOptions.defaults().withGroupsPerSubtable(2).withTimeout(LONG);
+        int count = 45_000;
+        try (Deployment deployment = new Deployment(nodes, Link.LOCAL);
+                var early = RemoteHashMap.open(deployment.connect(Deployment.WRITER), "map", Codec.INT, Codec.INT, options)) {
+            early.put(0, 0);
+            List<Session> writers = List.of(deployment.connect(Deployment.WRITER), deployment.connect(Deployment.WRITER));
+            IntStream.range(0, 2).parallel().forEach(writer -> {
+                try (var map = RemoteHashMap.open(writers.get(writer), "map", Codec.INT, Codec.INT, options)) {
+                    IntStream.range(0, count).filter(key -> key % 2 == writer).forEach(key -> map.set(key, -key));
+                }
+            });
+            // A sweep must keep the directory's block.
+            long withGarbage;
+            try (Session dying = deployment.connect(Deployment.WRITER)) {
+                HeapWriter writer = dying.openHeap("map").writer(() -> { });
+                writer.register();
+                writer.heap().allocate(HeapKind.DATA, GARBAGE_BYTES, GARBAGE_BYTES);
+                withGarbage = deployment.heapBytes();
+            }
+            RemoteHeap heap = writers.getFirst().openHeap("map");
+            Await.until(LONG, "the sweep", () -> deployment.heapBytes() < withGarbage - GARBAGE_BYTES / 2);
+            early.putAll(IntStream.range(count, count + 5_000).boxed().collect(Collectors.toMap(key -> key, key -> -key)));
+
+            assertThat(early.getAll(IntStream.range(0, count + 5_000).boxed().toList())).hasSize(count + 5_000)
+                    .allSatisfy((key, value) -> assertThat(value).isEqualTo(-key));
+            assertThat(firstWord(heap)).isEqualTo(MapRoot.UPGRADED_MAGIC);
+        }
+    }
+
+    static IntStream nodeCounts() {
+        return Tier.of(IntStream.of(1), IntStream.of(1, 3));
+    }
+
+    private static long firstWord(RemoteHeap heap) {
+        try (Lease lease = heap.leaseChunk(heap.root(), Set.of(AccessRight.READ), LONG, LONG)) {
+            long[] word = new long[1];
+            lease.read(0, MemorySegment.ofArray(word));
+            return word[0];
+        }
+    }
+
+    @ParameterizedTest
+    @MethodSource(SHAPES)
+    void largeValuesComeBackUnchanged(int nodes, Link link) {
+        int longest = Tier.of(link == Link.SHARED_MEMORY ? LIMIT : 5 << 20, LIMIT);
+        try (Deployment deployment = new Deployment(nodes, link, NodeOptions.ofMemory(3L * longest))) {
+            Session session = deployment.connect(Deployment.WRITER);
+            var map = RemoteHashMap.open(session, "map", Codec.INT, Codec.BYTES, MapOptions.defaults().withTimeout(LONG));
+            var queue = RemoteQueue.open(session, "queue", Codec.BYTES);
+            for (int length : new int[] {(1 << 20) + 1, longest}) {
+                byte[] value = new byte[length];
+                new SplittableRandom(length).nextBytes(value);
+                map.set(1, value);
+                queue.add(value);
+
+                assertThat(Arrays.equals(map.get(1), value)).isTrue();
+                assertThat(Arrays.equals(map.values().iterator().next(), value)).isTrue();
+                assertThat(Arrays.equals(queue.poll(), value)).isTrue();
+            }
+            byte[] tooLong = new byte[LIMIT + 1];
+            assertThatIllegalArgumentException().isThrownBy(() -> map.set(2, tooLong)).withMessageContaining("67108864");
+            assertThatIllegalArgumentException().isThrownBy(() -> queue.add(tooLong)).withMessageContaining("67108864");
+        }
+    }
+
+    @Test
+    void aFormatIsUpgradedOnlyWhenNeeded_andNotUnderAReleasedClient() {
+        try (Deployment deployment = new Deployment(1, Link.LOCAL)) {
+            Session session = deployment.connect(Deployment.WRITER);
+            var map = RemoteHashMap.open(session, "map", Codec.INT, Codec.BYTES);
+            RemoteHeap heap = session.openHeap("map");
+            map.set(1, new byte[1 << 20]);
+            byte[] large = new byte[(1 << 20) + 1];
+            try (Session released = deployment.connect(Deployment.WRITER)) {
+                // A 0.1.0 client leases by address.
+                released.acquireRead(heap.root(), Long.BYTES, LONG).close();
+                assertThatIllegalArgumentException().isThrownBy(() -> map.set(2, large)).withMessageContaining("0.1.0");
+                assertThat(firstWord(heap)).isEqualTo(MapRoot.MAGIC);
+            }
+
+            map.set(2, large);
+
+            assertThat(firstWord(heap)).isEqualTo(MapRoot.UPGRADED_MAGIC);
+            assertThat(RemoteHashMap.open(session, "map", Codec.INT, Codec.BYTES).get(2)).hasSize(large.length);
+        }
+    }
+}

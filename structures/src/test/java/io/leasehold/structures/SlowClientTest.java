@@ -1,0 +1,39 @@
+package io.leasehold.structures;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.leasehold.rdma.Link;
+import io.leasehold.structures.internal.map.layout.MapRoot;
+import io.leasehold.structures.internal.memory.Memory;
+import io.leasehold.structures.internal.memory.leased.LeaseTerms;
+import io.leasehold.structures.internal.memory.leased.LeasedMemory;
+import java.time.Duration;
+import java.util.concurrent.locks.LockSupport;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/// A client that is too slow for its leases asks for longer ones instead of starting over for ever.
+@Timeout(120)
+final class SlowClientTest {
+    private static final Duration TERM = Duration.ofMillis(100);
+
+    @Test
+    void anOperationThatOutlastsEveryUsualLeaseEnds() {
+        MapOptions options = MapOptions.defaults().withMaxDepth(2).withTimeout(Duration.ofSeconds(60));
+        try (Deployment deployment = new Deployment(1, Link.LOCAL)) {
+            Memory memory = LeasedMemory.open(deployment.connect(Deployment.WRITER), "map", MapRoot.bytes(2), Protection.STRUCTURE,
+                    new LeaseTerms(TERM, TERM, TERM, TERM.multipliedBy(100), true));
+            try (var map = RemoteHashMap.on(memory, "map", Codec.INT, Codec.INT, options)) {
+                map.put(1, 1);
+
+                int result = map.compute(1, (_, value) -> {
+                    // This stands for a thread that gets no processor between its read and its CAS.
+                    LockSupport.parkNanos(2 * TERM.toNanos());
+                    return value + 1;
+                });
+
+                assertThat(result).isEqualTo(2);
+            }
+        }
+    }
+}
