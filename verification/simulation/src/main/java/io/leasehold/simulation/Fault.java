@@ -49,6 +49,11 @@ enum Fault {
     A_REMOVAL_MARKS_NOTHING(Scenario.QUEUE, "structures.internal.queue.Removal", "take", "markFirst", SKIPPED_AS_TRUE),
     A_SEGMENT_IS_RETIRED_TWICE(Scenario.QUEUE, "structures.internal.queue.Segments", "recycleFirst", "advance", SKIPPED_AS_TRUE),
 
+    // ---- sweeps
+    A_SWEEP_FREES_LIVE_BLOCKS(Scenario.SWEEPS, "structures.internal.map.MapSweeper", "sweepSubtable", "markBlocks", SKIPPED),
+    A_SWEEP_FREES_WAITING_ELEMENTS(Scenario.SPENT, "structures.internal.queue.QueueSweeper", "mark", "forEachBlockLeft", SKIPPED),
+    A_SWEEP_WAITS_FOR_NO_WRITER(Scenario.SWEEPS, "structures.internal.handle.Sweep", "run", "awaitWriters", SKIPPED),
+    A_MOVED_BLOCK_IS_NOT_WRITTEN(Scenario.SWEEPS, "structures.internal.map.MapSweeper", "relocate", "write", SKIPPED),
     // ---- the fabric
     A_DEAD_KEY_OPENS(Scenario.EXCLUSIVE, "rdma.internal.soft.SoftMemoryWindow", "unbind", "revoke", SKIPPED),
     A_SWAP_IS_NOT_MADE(Scenario.WORDS, "rdma.internal.soft.Responder", "atomic", "compareAndSwap", SKIPPED),

@@ -15,11 +15,20 @@ final class MapScenario {
     private final Stage stage;
     private final MapOptions options;
     private final int keys;
+    private Codec<Long> values = Codec.LONG;
+    private boolean isSwept;
 
     MapScenario(Stage stage, MapOptions options, int keys) {
         this.stage = stage;
         this.options = options;
         this.keys = keys;
+    }
+
+    /// Has sweeps and compaction happen; see [Upkeep].
+    MapScenario swept() {
+        values = Upkeep.LONG_VALUES;
+        isSwept = true;
+        return this;
     }
 
     /// Begins with `entries` entries.
@@ -37,7 +46,12 @@ final class MapScenario {
 
     void play(int clients, int deathsMax) {
         for (int i = 0; i < clients; i++) {
-            stage.play(stage.client("client"), client -> one(client, map(client)));
+            stage.play(stage.client("client"), client -> {
+                if (isSwept) {
+                    Upkeep.stir(stage, client);
+                }
+                one(client, map(client));
+            });
         }
         new Misfortunes(stage, deathsMax).happen();
         stage.awaitClients();
@@ -58,7 +72,7 @@ final class MapScenario {
     }
 
     private RemoteHashMap<String, Long> map(Client client) {
-        return client.opened(session -> RemoteHashMap.open(session, "map", Codec.UTF_8, Codec.LONG, options));
+        return client.opened(session -> RemoteHashMap.open(session, "map", Codec.UTF_8, values, options));
     }
 
     private void one(Client client, RemoteHashMap<String, Long> map) {

@@ -28,6 +28,8 @@ final class QueueScenario {
 
     private final Stage stage;
     private final QueueOptions options;
+    private Codec<Long> values = Codec.LONG;
+    private boolean isSwept;
     private final Set<Long> removed = new HashSet<>();
     /// Those of which nobody knows.
     private final Set<Long> perhapsRemoved = new HashSet<>();
@@ -35,6 +37,13 @@ final class QueueScenario {
     QueueScenario(Stage stage, QueueOptions options) {
         this.stage = stage;
         this.options = options;
+    }
+
+    /// Has sweeps happen; see [Upkeep].
+    QueueScenario swept() {
+        values = Upkeep.LONG_VALUES;
+        isSwept = true;
+        return this;
     }
 
     void play(int clients, int deathsMax) {
@@ -65,11 +74,13 @@ final class QueueScenario {
     }
 
     private RemoteQueue<Long> queue(Client client) {
-        return client.opened(session -> RemoteQueue.open(session, QUEUE, Codec.LONG, options));
+        return client.opened(session -> RemoteQueue.open(session, QUEUE, values, options));
     }
 
     private void one(Client client) {
-        if (client.chance.nextInt(LEAVES_IN) == 0) {
+        if (isSwept) {
+            Upkeep.stir(stage, client);
+        } else if (client.chance.nextInt(LEAVES_IN) == 0) {
             // Whoever comes back knows nothing of the queue, and what others know is old by then.
             client.disconnect();
             LockSupport.parkNanos(client.chance.nextLong(ABSENCE_NANOS_MAX));

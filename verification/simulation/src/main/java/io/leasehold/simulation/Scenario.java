@@ -47,7 +47,13 @@ enum Scenario {
             stage -> new LeaseScenario(stage).playRestart(3)),
     /// Handles outlive what they were opened for, on a node that has room for three structures.
     LIFECYCLE("structures and named memory are created, resized and destroyed under their users", new Conditions(2 << 20, 512, 0.01), 80,
-            stage -> new LifeCycleScenario(stage, small(), small(QueueOptions.unbounded())).play(2, 1));
+            stage -> new LifeCycleScenario(stage, small(), small(QueueOptions.unbounded())).play(2, 1)),
+    /// Handles outlive sessions, while sweeps free garbage and move blocks and subtables.
+    SWEEPS("a map is swept and compacted under its users", new Conditions(2 << 20, 512, 0.01), 150,
+            stage -> new MapScenario(stage, small(), 60).swept().grown(60).play(3, 1)),
+    /// Sweeps shorten the spent runs of segments that are still in use.
+    SPENT("a queue is swept under its users", new Conditions(2 << 20, 512, 0.01), 120,
+            stage -> new QueueScenario(stage, small(QueueOptions.unbounded()).withSlotsPerSegment(16)).swept().play(3, 1));
 
     final String about;
     final Conditions conditions;
