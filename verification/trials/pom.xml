@@ -12,7 +12,7 @@
 
   <artifactId>leasehold-trials</artifactId>
   <name>Leasehold trials</name>
-  <description>Programs that try to break a cluster of real processes; never shipped. Run: bin/leasehold torture</description>
+  <description>Programs that try to break a cluster of real processes; never shipped. Run: bin/leasehold torture or soak</description>
 
   <properties>
     <lincheck.version>3.7</lincheck.version>
@@ -39,6 +39,11 @@
     <dependency>
       <groupId>org.jspecify</groupId>
       <artifactId>jspecify</artifactId>
+    </dependency>
+    <!-- Splits the soak's requests and renders stack traces; the library brings it anyway. -->
+    <dependency>
+      <groupId>com.google.guava</groupId>
+      <artifactId>guava</artifactId>
     </dependency>
     <!-- Arguments: options of a command, checked and explained. -->
     <dependency>

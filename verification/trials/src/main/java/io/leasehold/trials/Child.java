@@ -24,7 +24,7 @@ public final class Child implements AutoCloseable {
         input = process.outputWriter();
     }
 
-    static Child start(Class<?> main, Object... arguments) throws IOException {
+    public static Child start(Class<?> main, Object... arguments) throws IOException {
         return start(Jvm.CLASS_PATH, main.getName(), arguments);
     }
 
@@ -49,13 +49,13 @@ public final class Child implements AutoCloseable {
     }
 
     /// Sends SIGSTOP now, and SIGCONT after `time`. A process of its own does that, so that nobody stays stopped if this one dies.
-    void stop(Duration time) throws IOException {
+    public void stop(Duration time) throws IOException {
         stop = new ProcessBuilder("sh", "-c", "kill -STOP $0 && sleep $1 && kill -CONT $0", Long.toString(process.pid()),
                 Double.toString(time.toMillis() / 1e3)).inheritIO().start();
     }
 
     /// Whether it is stopped, or about to be.
-    boolean isStopped() {
+    public boolean isStopped() {
         return stop != null && stop.isAlive();
     }
 
@@ -69,13 +69,18 @@ public final class Child implements AutoCloseable {
         process.waitFor();
     }
 
+    /// The operating system's view of the process.
+    public ProcessHandle handle() {
+        return process.toHandle();
+    }
+
     /// How it ended, or what it is doing.
     public String describe() {
         return "process " + process.pid() + (process.isAlive() ? " runs" : " ended with exit code " + process.exitValue());
     }
 
     /// Prints what its threads are doing.
-    void dump() throws IOException, InterruptedException {
+    public void dump() throws IOException, InterruptedException {
         new ProcessBuilder(Jvm.tool("jcmd"), Long.toString(process.pid()), "Thread.print")
                 .redirectErrorStream(true).redirectOutput(ProcessBuilder.Redirect.to(Path.of("/dev/stderr").toFile()))
                 .start().waitFor(10, TimeUnit.SECONDS);
@@ -84,5 +89,11 @@ public final class Child implements AutoCloseable {
     @Override
     public void close() {
         process.destroyForcibly();
+        if (stop != null) {
+            // Nothing is left to resume, and the process number may soon be another's.
+            List<ProcessHandle> sleepers = stop.descendants().toList();
+            stop.destroyForcibly();
+            sleepers.forEach(ProcessHandle::destroyForcibly);
+        }
     }
 }

@@ -14,7 +14,10 @@ import java.util.List;
 /// ends with its parent.
 ///
 /// Arguments: mebibytes of memory, milliseconds that a session lives without a sign of life.
-final class TrialNodeMain {
+public final class TrialNodeMain {
+    /// The line of input to which the node responds with only its free bytes.
+    public static final String FREE_BYTES = "free";
+
     private TrialNodeMain() {
     }
 
@@ -24,8 +27,8 @@ final class TrialNodeMain {
         try (MemoryNode node = MemoryNode.start(options.withTerms(options.maxTerm(), sessionTerm))) {
             System.out.println(node.address());
             BufferedReader in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
-            while (in.readLine() != null) {
-                System.out.println(inUse(node.counts()));
+            for (String line = in.readLine(); line != null; line = in.readLine()) {
+                System.out.println(line.equals(FREE_BYTES) ? Long.toString(node.counts().freeBytes()) : inUse(node.counts()));
             }
         }
     }

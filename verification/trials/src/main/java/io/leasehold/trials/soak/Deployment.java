@@ -1,0 +1,135 @@
+package io.leasehold.trials.soak;
+
+import io.leasehold.rdma.EndpointAddress;
+import io.leasehold.rdma.Link;
+import io.leasehold.testsupport.Relay;
+import io.leasehold.trials.Child;
+import io.leasehold.trials.TrialNodeMain;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.concurrent.atomic.AtomicReferenceArray;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/// The node, the relay in front of it and the clients. One thread disturbs and measures them, and any thread may use a client.
+final class Deployment implements AutoCloseable {
+    private final Plan plan;
+    private final Tally tally;
+    private final Child node;
+    private final BufferedReader nodeOutput;
+    private final String nodeAddress;
+    private final Relay relay;
+    private final AtomicReferenceArray<@Nullable ClientProcess> clients = new AtomicReferenceArray<>(Plan.CLIENTS);
+    private OptionalLong restoreNanos = OptionalLong.empty();
+    // Guarded by this.
+    private boolean isClosed;
+
+    /// Starts the node and the relay.
+    Deployment(Plan plan, Tally tally) throws IOException {
+        this.plan = plan;
+        this.tally = tally;
+        node = Child.start(TrialNodeMain.class, plan.nodeMebibytes(), Plan.SESSION_TERM.toMillis());
+        try {
+            nodeOutput = new BufferedReader(new InputStreamReader(node.output(), StandardCharsets.UTF_8));
+            nodeAddress = readFromNode();
+            relay = new Relay(EndpointAddress.parse(nodeAddress).port());
+        } catch (IOException | RuntimeException e) {
+            node.close();
+            throw e;
+        }
+    }
+
+    private String readFromNode() throws IOException {
+        String line = nodeOutput.readLine();
+        if (line == null) {
+            throw new IOException("the node does not respond: " + node.describe());
+        }
+        return line;
+    }
+
+    synchronized void startClient(int number) throws IOException {
+        if (isClosed) {
+            throw new IOException("the soak was interrupted");
+        }
+        boolean usesTcp = number % 2 == 0;
+        clients.set(number, ClientProcess.start(number, usesTcp ? relay.address() : nodeAddress, usesTcp ? Link.TCP : Link.SHARED_MEMORY,
+                plan.losesWrites(), tally));
+    }
+
+    /// The latest process of a client.
+    ClientProcess client(int number) {
+        return Objects.requireNonNull(clients.get(number));
+    }
+
+    /// Whether an earlier disturbance still affects what this one needs. Other disturbances may overlap with it.
+    boolean isBlocked(Disturbance disturbance) {
+        return switch (disturbance.kind()) {
+            case KILL, PAUSE_CLIENT -> !isRunning(disturbance.client());
+            case PAUSE_NODE -> isNodePaused();
+            case CUT, HOLD -> restoreNanos.isPresent();
+        };
+    }
+
+    void inflict(Disturbance disturbance) throws IOException {
+        switch (disturbance.kind()) {
+            case KILL -> {
+                client(disturbance.client()).close();
+                startClient(disturbance.client());
+            }
+            case PAUSE_CLIENT -> client(disturbance.client()).pause(disturbance.length());
+            case PAUSE_NODE -> node.stop(disturbance.length());
+            case CUT -> failNetwork(relay::cut, disturbance.length());
+            case HOLD -> failNetwork(relay::hold, disturbance.length());
+        }
+        tally.count(disturbance);
+    }
+
+    private void failNetwork(Runnable failure, Duration length) {
+        failure.run();
+        restoreNanos = OptionalLong.of(System.nanoTime() + length.toNanos());
+    }
+
+    /// Ends a network outage whose time is over. Pauses end by themselves.
+    void restoreIfDue() {
+        if (restoreNanos.isPresent() && System.nanoTime() - restoreNanos.getAsLong() >= 0) {
+            relay.restore();
+            restoreNanos = OptionalLong.empty();
+        }
+    }
+
+    boolean isUndisturbed() {
+        return restoreNanos.isEmpty() && !isNodePaused() && IntStream.range(0, Plan.CLIENTS).allMatch(this::isRunning);
+    }
+
+    private boolean isRunning(int number) {
+        return client(number).isReady() && !client(number).isPaused();
+    }
+
+    boolean isNodePaused() {
+        return node.isStopped();
+    }
+
+    /// All bytes that the node cannot allocate, including those in quarantine. It blocks while the node is paused.
+    long usedBytes() throws IOException {
+        node.tell(TrialNodeMain.FREE_BYTES);
+        return plan.nodeBytes() - Long.parseLong(readFromNode());
+    }
+
+    ProcessHandle node() {
+        return node.handle();
+    }
+
+    @Override
+    public synchronized void close() {
+        isClosed = true;
+        IntStream.range(0, Plan.CLIENTS).mapToObj(clients::get).filter(Objects::nonNull).forEach(ClientProcess::close);
+        relay.close();
+        node.close();
+        node.handle().onExit().join();
+    }
+}

@@ -1,0 +1,112 @@
+package io.leasehold.trials.soak;
+
+import io.leasehold.structures.Codec;
+import io.leasehold.structures.Delivery;
+import io.leasehold.structures.Leasehold;
+import io.leasehold.structures.RemoteHashMap;
+import io.leasehold.structures.RemoteQueue;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.concurrent.atomic.AtomicReferenceArray;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Runs the checker's requests in a client process, on handles that it opens once. Thread-safe.
+final class Operations {
+    /// How long a received element stays hidden from other consumers.
+    static final Duration VISIBILITY = Duration.ofSeconds(3);
+    private static final int MAPS = 2;
+    private static final long QUEUE_OWNER = -1;
+    private static final int LOSS_PERIOD = 10;
+    private static final OptionalLong NOTHING = OptionalLong.empty();
+
+    private final List<RemoteHashMap<Long, byte[]>> maps;
+    private final RemoteHashMap<Long, byte[]> counters;
+    private final RemoteQueue<byte[]> queue;
+    private final ShortLivedStructures shortLived;
+    private final boolean losesWrites;
+    private final AtomicReferenceArray<@Nullable Delivery<byte[]>> received = new AtomicReferenceArray<>(Plan.THREADS);
+
+    /// @param losesWrites injects a fault: the client acknowledges some writes that it has not made
+    Operations(Leasehold client, boolean losesWrites) {
+        this.losesWrites = losesWrites;
+        maps = IntStream.range(0, MAPS).mapToObj(map -> client.map("values-" + map, Codec.LONG, Codec.BYTES).open()).toList();
+        counters = client.map("counters", Codec.LONG, Codec.BYTES).open();
+        queue = client.queue("jobs", Codec.BYTES).acknowledged(VISIBILITY).open();
+        shortLived = new ShortLivedStructures(client);
+    }
+
+    OptionalLong run(int thread, Verb verb, long[] arguments) throws InterruptedException {
+        return switch (verb) {
+            case SET -> nothing(() -> set(arguments[0], arguments[1], (int) arguments[2]));
+            case DELETE -> nothing(() -> mapOf(arguments[0]).delete(arguments[0]));
+            case GET -> get(arguments[0]);
+            case INCREMENT -> OptionalLong.of(increment(arguments[0], (int) arguments[1]));
+            case PUT -> nothing(() -> queue.add(Payload.of(QUEUE_OWNER, arguments[0], (int) arguments[1])));
+            case RECEIVE -> receive(thread);
+            case ACKNOWLEDGE -> OptionalLong.of(Objects.requireNonNull(received.getAndSet(thread, null)).acknowledge() ? 1 : 0);
+            case CYCLE -> nothing(() -> shortLived.cycle(arguments[0], (int) arguments[1], (int) arguments[2]));
+            case DESTROY -> nothing(() -> shortLived.destroyIfPresent(arguments[0]));
+            case REMOVE_COUNTERS -> OptionalLong.of(removeCounters());
+        };
+    }
+
+    private static OptionalLong nothing(Runnable operation) {
+        operation.run();
+        return NOTHING;
+    }
+
+    private RemoteHashMap<Long, byte[]> mapOf(long key) {
+        return maps.get((int) (key % MAPS));
+    }
+
+    private void set(long key, long version, int bytes) {
+        if (!losesWrites || (key + version) % LOSS_PERIOD != 0) {
+            mapOf(key).set(key, Payload.of(key, version, bytes));
+        }
+    }
+
+    private OptionalLong get(long key) {
+        byte[] value = mapOf(key).get(key);
+        return value == null ? NOTHING : OptionalLong.of(Payload.version(key, value));
+    }
+
+    private long increment(long counter, int component) {
+        byte[] one = ByteBuffer.allocate(Plan.DRIVERS * Long.BYTES).putLong(component * Long.BYTES, 1).array();
+        byte[] sum = Objects.requireNonNull(counters.merge(counter, one, Operations::add));
+        return ByteBuffer.wrap(sum).getLong(component * Long.BYTES);
+    }
+
+    private static byte[] add(byte[] left, byte[] right) {
+        ByteBuffer sum = ByteBuffer.allocate(left.length);
+        for (int at = 0; at < left.length; at += Long.BYTES) {
+            sum.putLong(ByteBuffer.wrap(left).getLong(at) + ByteBuffer.wrap(right).getLong(at));
+        }
+        return sum.array();
+    }
+
+    private OptionalLong receive(int thread) throws InterruptedException {
+        // Long enough to end up waiting at the node.
+        Delivery<byte[]> delivery = queue.receive(Duration.ofMillis(20));
+        received.set(thread, delivery);
+        return delivery == null ? NOTHING : OptionalLong.of(Payload.version(QUEUE_OWNER, delivery.value()));
+    }
+
+    private long removeCounters() {
+        for (long counter = 0; counter < Plan.COUNTERS; counter++) {
+            counters.delete(counter);
+        }
+        // It iterates, because size() may be off after a client has died.
+        long left = 0;
+        for (RemoteHashMap<Long, byte[]> map : Stream.concat(maps.stream(), Stream.of(counters)).toList()) {
+            for (Long _ : map.keySet()) {
+                left++;
+            }
+        }
+        return left;
+    }
+}
