@@ -68,7 +68,7 @@
       <groupId>org.openjdk.jmh</groupId>
       <artifactId>jmh-core</artifactId>
     </dependency>
-    <!-- Arguments: a command with seven subcommands, their options checked and explained. -->
+    <!-- Arguments: a command with subcommands, their options checked and explained. -->
     <dependency>
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>

@@ -1,5 +1,6 @@
 package io.leasehold.benchmarks;
 
+import io.leasehold.benchmarks.command.FootprintCommand;
 import io.leasehold.benchmarks.command.PeersCommand;
 import io.leasehold.benchmarks.command.PiecesCommand;
 import io.leasehold.benchmarks.command.ProtectionCommand;
@@ -13,7 +14,7 @@ import picocli.CommandLine.Command;
 /// The program `bin/leasehold bench`.
 @Command(name = "bin/leasehold bench", mixinStandardHelpOptions = true,
         subcommands = {StructuresCommand.class, PeersCommand.class, ProtectionCommand.class, RecoveryCommand.class, ScalingCommand.class,
-                PiecesCommand.class},
+                FootprintCommand.class, PiecesCommand.class},
         description = "Measures Leasehold. The software fabric's figures say nothing about RDMA hardware, and only ratios within one run "
                 + "mean something.",
         exitCodeListHeading = "Exit status:%n",

@@ -203,8 +203,12 @@ final class RunOptions {
     }
 
     private String machine() {
+        return describeMachine() + ", placement " + placement;
+    }
+
+    static String describeMachine() {
         var system = ManagementFactory.getOperatingSystemMXBean();
-        return String.format("%s %s, %d processors, load average %.2f, Java %s, placement %s", system.getName(), system.getArch(),
-                system.getAvailableProcessors(), system.getSystemLoadAverage(), Runtime.version(), placement);
+        return String.format("%s %s, %d processors, load average %.2f, Java %s", system.getName(), system.getArch(),
+                system.getAvailableProcessors(), system.getSystemLoadAverage(), Runtime.version());
     }
 }

@@ -78,6 +78,10 @@ public final class Child implements AutoCloseable {
         return process.getOutputStream();
     }
 
+    long pid() {
+        return process.pid();
+    }
+
     public boolean isAlive() {
         return process.isAlive();
     }

@@ -37,6 +37,11 @@ public final class JavaServer implements AutoCloseable {
         return address;
     }
 
+    /// The number of its process.
+    public long pid() {
+        return child.pid();
+    }
+
     @Override
     public void close() {
         child.close();

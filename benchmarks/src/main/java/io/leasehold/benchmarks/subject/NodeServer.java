@@ -40,6 +40,11 @@ public final class NodeServer implements Server {
         return server.address();
     }
 
+    /// The number of its process.
+    public long pid() {
+        return server.pid();
+    }
+
     /// How clients reach it.
     public LeaseholdConnector connector(Link link, io.leasehold.structures.Protection protection, int cacheEntries) {
         return new LeaseholdConnector(address(), link, protection, cacheEntries);

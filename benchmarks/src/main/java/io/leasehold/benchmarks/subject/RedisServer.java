@@ -7,9 +7,10 @@ import io.leasehold.benchmarks.workload.Server;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import redis.clients.jedis.Jedis;
 
 /// A Redis server that keeps nothing on disk.
-final class RedisServer implements Server {
+public final class RedisServer implements Server {
     private final NativeServer server;
     private final Path socket;
 
@@ -18,14 +19,14 @@ final class RedisServer implements Server {
         this.socket = socket;
     }
 
-    static RedisServer start(Host host) throws IOException {
+    public static RedisServer start(Host host) throws IOException {
         Path socket = host.directory().resolve("redis.sock");
         return new RedisServer(NativeServer.start("redis-server", host, port -> List.of("--port", Integer.toString(port),
                 "--bind", NativeServer.LOOPBACK, "--unixsocket", socket.toString(), "--dir", host.directory().toString(),
                 "--save", "", "--appendonly", "no", "--daemonize", "no", "--loglevel", "warning")), socket);
     }
 
-    Connector jedis() {
+    public Connector jedis() {
         return new JedisConnector(NativeServer.LOOPBACK, server.port());
     }
 
@@ -35,6 +36,15 @@ final class RedisServer implements Server {
 
     Connector lettuceOverUnixSocket() {
         return new LettuceConnector("redis-socket://" + socket);
+    }
+
+    /// What Redis reports as `used_memory`.
+    public long usedBytes() {
+        String field = "used_memory:";
+        try (Jedis jedis = new Jedis(NativeServer.LOOPBACK, server.port())) {
+            return jedis.info("memory").lines().filter(line -> line.startsWith(field))
+                    .mapToLong(line -> Long.parseLong(line.substring(field.length()))).findFirst().orElseThrow();
+        }
     }
 
     @Override
