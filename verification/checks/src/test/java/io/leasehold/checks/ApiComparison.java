@@ -41,7 +41,9 @@ final class ApiComparison {
                 }
                 String before = shape(old);
                 String after = shape(newClasses.loadClass(old.getName()));
-                if (!before.equals(after)) {
+                // A class that was final had no cases to switch over, and a pattern of it also matches a new subclass.
+                boolean mayGainSubclasses = Modifier.isFinal(old.getModifiers()) && !old.isRecord() && !old.isEnum();
+                if (!mayGainSubclasses && !before.equals(after)) {
                     breaks.add(old.getName() + " had " + before + " and has " + after);
                 }
             }

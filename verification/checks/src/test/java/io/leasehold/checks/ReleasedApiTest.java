@@ -46,6 +46,7 @@ final class ReleasedApiTest {
             record A(int a, int b) {}       | record A(int b, int a) {}                                | components
             enum A { B }                    | enum A { B, C }                                          | constants
             enum A { B, C }                 | enum A { C, B }                                          | constants
+            class A {}                      | sealed class A { static final class B extends A {} }     | cases
             interface A {}                  | sealed interface A { enum B implements A {} }            | cases
             sealed interface A { enum B implements A {} } | sealed interface A { enum B implements A {} enum C implements A {} } | cases
             """)
@@ -58,6 +59,7 @@ final class ReleasedApiTest {
             class A { void a() {} }                | class A { public void b() {} }
             interface A {}                         | interface A { default void a() {} }
             class A { interface B { enum C {} } }  | class A {}
+            final class A {}                       | sealed class A { static final class B extends A {} }
             """)
     void aCompatibleChangePasses(String before, String after) throws Exception {
         assertThat(breaks(before, after)).isEmpty();
