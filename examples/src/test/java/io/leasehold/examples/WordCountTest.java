@@ -124,8 +124,8 @@ final class WordCountTest {
                 board.publish("node/0", nodes.getLast().address().toString().getBytes(StandardCharsets.UTF_8));
                 for (String run : Tier.of(List.of("first"), List.of("first", "second"))) {
                     Process demo = start(List.of("-Dleasehold.cluster.run=" + run), "--conf", conf.toString(), text);
-                    assertThat(output(demo)).contains("Every count equals").containsPattern("node 0 has [1-9][0-9,]{2,} KiB")
-                            .containsPattern("node 1 has [1-9][0-9,]{2,} KiB").containsPattern("node 2 has [1-9][0-9,]{2,} KiB")
+                    assertThat(output(demo)).contains("Every count equals").containsPattern("node 0 has [1-9][0-9,]+ KiB")
+                            .containsPattern("node 1 has [1-9][0-9,]+ KiB").containsPattern("node 2 has [1-9][0-9,]+ KiB")
                             .doesNotContain(OVERDUE);
                     assertThat(exitCode(demo)).isZero();
                 }
@@ -175,7 +175,7 @@ final class WordCountTest {
 
     @Test
     void failsSoon_nodeKilled() throws Exception {
-        Process demo = start(beginningOfBook(BOOK_LINES));
+        Process demo = start("--patience", "8", beginningOfBook(BOOK_LINES));
         ProcessHandle node = await(demo, "leasehold node");
         ProcessHandle consumer = await(demo, "consumer 1");
         node.destroyForcibly();

@@ -2,6 +2,8 @@ package io.leasehold.examples.kvs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.collect.Maps;
+import com.google.common.util.concurrent.Futures;
 import io.leasehold.examples.kvs.KvsServer.Limits;
 import io.leasehold.lease.Cluster;
 import io.leasehold.lease.MemoryNode;
@@ -16,6 +18,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -156,10 +159,19 @@ final class KvsServersTest {
             try (TextClient client = new TextClient(server.address())) {
                 client.ask("set a 0 0 1\nx\n");
                 world.node.close();
-                for (String request : List.of("get a\n", "set a 0 0 1\nx\n", "incr a 1\n", "delete a\n", "gat 0 a\n", "stats\n")) {
-                    assertThat(client.ask(request)).as(request).contains("SERVER_ERROR ").contains("Exception: ");
+                // Each request waits for the node until its timeout, so they run side by side.
+                try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+                    Map<String, Future<String>> responses = Maps.toMap(
+                            List.of("get a\n", "set a 0 0 1\nx\n", "incr a 1\n", "delete a\n", "gat 0 a\n", "stats\n"),
+                            request -> threads.submit(() -> {
+                                try (TextClient another = new TextClient(server.address())) {
+                                    return another.ask(request);
+                                }
+                            }));
+                    assertThat(client.ask("get a b\nget c\n")).as("one line for each retrieval").hasLineCount(2);
+                    responses.forEach((request, response) ->
+                            assertThat(Futures.getUnchecked(response)).as(request).contains("SERVER_ERROR ").contains("Exception: "));
                 }
-                assertThat(client.ask("get a b\nget c\n")).as("one line for each retrieval").hasLineCount(2);
             }
             Await.until(Duration.ofSeconds(60), "no client is left", () -> server.connections() == 0);
         }
