@@ -21,7 +21,10 @@ import java.util.function.LongSupplier;
 /// The thread starts with the first wait, and sleeps while there is none. After each new wait it polls quickly and then backs off.
 public final class WordWatcher implements CallProvider {
     private static final long PAUSE_MIN_NANOS = 50_000;
-    private static final long PAUSE_MAX_NANOS = 4_000_000;
+    private static final long PAUSE_MAX_NANOS = 2_000_000;
+    /// Waking a thread can cost 100 µs on a virtual machine, so a node without a new wait for this long polls less often.
+    private static final long IDLE_AFTER_NANOS = 500_000_000;
+    private static final long IDLE_PAUSE_NANOS = 10_000_000;
 
     private final LongSupplier clock;
     private final AtomicLong ids = new AtomicLong();
@@ -94,15 +97,18 @@ public final class WordWatcher implements CallProvider {
 
     private void run() {
         long pauseNanos = PAUSE_MIN_NANOS;
+        long pausedNanos = 0;
         while (!isClosed) {
             if (waits.isEmpty()) {
                 arrivals.acquireUninterruptibly();
                 pauseNanos = PAUSE_MIN_NANOS;
+                pausedNanos = 0;
             } else {
                 long nowNanos = clock.getAsLong();
                 waits.values().forEach(wait -> wait.poll(nowNanos));
                 boolean hasNewWait = Uninterruptibles.tryAcquireUninterruptibly(arrivals, pauseNanos, TimeUnit.NANOSECONDS);
-                pauseNanos = hasNewWait ? PAUSE_MIN_NANOS : Math.min(2 * pauseNanos, PAUSE_MAX_NANOS);
+                pausedNanos = hasNewWait ? 0 : pausedNanos + pauseNanos;
+                pauseNanos = pausedNanos < IDLE_AFTER_NANOS ? Math.clamp(pausedNanos, PAUSE_MIN_NANOS, PAUSE_MAX_NANOS) : IDLE_PAUSE_NANOS;
             }
             arrivals.drainPermits();
         }
