@@ -125,6 +125,21 @@ final class MemoryReturnTest {
     }
 
     @Test
+    void overwritesOfChangingSizesFitBesideLiveDataOf70Percent() {
+        try (Deployment deployment = small(1, Link.SHARED_MEMORY); var map = map(deployment.connect(Deployment.WRITER), "map")) {
+            // The values have 8,320 bytes on average.
+            int[] lengths = new int[(int) (12 * MIB * 7 / 10 / 8320)];
+            SplittableRandom random = new SplittableRandom(1);
+            for (int write = 0; write < lengths.length * Tier.of(4, 20); write++) {
+                int key = write < lengths.length ? write : random.nextInt(lengths.length);
+                lengths[key] = random.nextInt(256, 16_385);
+                map.set(key, new byte[lengths[key]]);
+            }
+            assertThat(IntStream.range(0, lengths.length).map(key -> map.get(key).length).toArray()).isEqualTo(lengths);
+        }
+    }
+
+    @Test
     void aFullNodeAllowsReadsAndRemovals_andReusesWhatWasRemoved() {
         try (Deployment deployment = small(1, Link.TCP); var map = map(deployment.connect(Deployment.WRITER), "map");
                 var other = map(deployment.connect(Deployment.WRITER), "map")) {

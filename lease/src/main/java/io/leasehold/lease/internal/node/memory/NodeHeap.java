@@ -34,6 +34,9 @@ public final class NodeHeap {
     private static final int CHUNKS_PER_NODE = 64;
     private static final long SMALL_NODE_CHUNK_BYTES = 256 << 10;
 
+    /// Smaller blocks fit almost anywhere, and a request for each would cost too much.
+    private static final long BEST_FIT_BYTES_MIN = 1 << 10;
+
     // So many are reclaimed at most before an allocation: not to hold up whoever else waits.
     private static final int RECLAIM_MAX = 1024;
     private static final int GRANULE = NodeMemory.GRANULE_BYTES;
@@ -136,7 +139,7 @@ public final class NodeHeap {
         if (isTooSmall(kind, min, wanted)) {
             grow(kind, min, wanted);
         }
-        long length = Math.min(wanted, ranges.longest());
+        long length = Math.min(isTight(kind) && min >= BEST_FIT_BYTES_MIN ? min : wanted, ranges.longest());
         if (length < min) {
             return null;
         }
@@ -147,6 +150,13 @@ public final class NodeHeap {
 
     private long wanted(long min, long preferredBytes) {
         return Math.max(min, NodeMemory.roundUp(Math.min(preferredBytes, chunkBytesMax)));
+    }
+
+    /// Whether the heap is mostly in use, is fragmented, and cannot grow. Extents from its longest ranges would soon leave none for a
+    /// large block, so each block gets the range that fits it best.
+    private boolean isTight(HeapKind kind) {
+        FreeRanges ranges = free(kind);
+        return Math.max(ranges.longest(), memory.longestFreeBytes()) < SMALL_NODE_CHUNK_BYTES && ranges.bytes() < chunkBytes(kind) / 2;
     }
 
     /// While most of the heap is free, pieces shorter than wanted are used up before it grows.

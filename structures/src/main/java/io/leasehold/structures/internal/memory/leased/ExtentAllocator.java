@@ -69,6 +69,8 @@ final class ExtentAllocator {
     private long obtainedNanos;
     /// How long the last ones were, on average.
     private long usualBytes = FIRST_EXTENT_BYTES;
+    /// The size of the last block if the node gave exactly that, as it does when it is short of memory; otherwise 0.
+    private long fittedBytes;
 
     /// Part of an extent.
     ///
@@ -149,10 +151,17 @@ final class ExtentAllocator {
     private List<Writable> obtain(long size) {
         long each = Math.max(size, Math.min(preferredBytes, 2 * usualBytes));
         int count = (int) Math.min(EXTENTS_MAX, Math.ceilDiv(preferredBytes, each));
+        if (fittedBytes != 0 && fittedBytes != size) {
+            // Blocks of other sizes would waste further extents. Asking for more than `size` shows when the node has room again.
+            each = 2 * size;
+            count = 1;
+            preferredBytes = FIRST_EXTENT_BYTES;
+        }
         List<Extent> extents = withoutOffsetZero(extents(size, each, count), size);
         if (extents.isEmpty()) {
             return obtain(size);
         }
+        fittedBytes = each > size && extents.getFirst().lengthBytes() == size ? size : 0;
         preferNext();
         usualBytes = extents.stream().mapToLong(Extent::lengthBytes).sum() / extents.size();
         if (isLeased) {
