@@ -23,6 +23,8 @@
     <netty.version>4.1.124.Final</netty.version>
     <picocli.version>4.7.7</picocli.version>
     <xchart.version>3.8.8</xchart.version>
+    <!-- The tests often wait for child processes and their timeouts. -->
+    <forkCount>2</forkCount>
   </properties>
 
   <dependencyManagement>

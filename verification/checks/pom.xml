@@ -18,6 +18,8 @@
     <errorprone.version>2.50.0</errorprone.version>
     <japicmp.version>0.23.1</japicmp.version>
     <nullaway.version>0.14.3</nullaway.version>
+    <!-- Static analysis and the tests across versions are independent. -->
+    <forkCount>2</forkCount>
   </properties>
 
   <dependencyManagement>

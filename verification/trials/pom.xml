@@ -17,6 +17,8 @@
   <properties>
     <lincheck.version>3.7</lincheck.version>
     <picocli.version>4.7.7</picocli.version>
+    <!-- The tests often wait for child processes and their timeouts. -->
+    <forkCount>2</forkCount>
   </properties>
 
   <dependencies>
