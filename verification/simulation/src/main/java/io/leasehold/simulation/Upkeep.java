@@ -36,7 +36,7 @@ final class Upkeep {
         int draw = client.chance.nextInt(100);
         if (draw < 3) {
             client.disconnect();
-        } else if (draw < 6) {
+        } else if (draw < 6 && stage.node().counts().heapBytes() > 0) {
             try {
                 client.session().successor(Duration.ZERO).allocate(stage.node().memoryBytes());
                 throw new AssertionError("all of the node was free");
