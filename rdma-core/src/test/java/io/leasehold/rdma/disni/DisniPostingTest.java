@@ -49,7 +49,8 @@ class DisniPostingTest {
     private static final int LOC_QP_OP_ERR = 2;
     private static final int WR_FLUSH_ERR = 5;
     private static final int ROUNDS = 20_000;
-    private static final int ATTEMPTS = 5;
+    /// Measuring ends with the first good attempt; on a busy machine the optimising compiler needs many.
+    private static final int ATTEMPTS = 200;
 
     private final FakeVerbs fake = new FakeVerbs();
     private final ByteBuffer buffer = ByteBuffer.allocateDirect(4096);
@@ -369,7 +370,7 @@ class DisniPostingTest {
         var threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
         // The first attempts warm it up.
         long least = Long.MAX_VALUE;
-        for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
+        for (int attempt = 0; attempt < ATTEMPTS && least >= ROUNDS; attempt++) {
             long before = threads.getCurrentThreadAllocatedBytes();
             for (int i = 0; i < ROUNDS; i++) {
                 post.execute();

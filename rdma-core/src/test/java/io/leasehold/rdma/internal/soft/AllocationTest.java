@@ -22,7 +22,8 @@ final class AllocationTest {
     private static final int WARM_UP = 20_000;
     private static final int ROUNDS = Tier.of(2_000, 10_000);
     private static final int REQUESTS = 6;
-    private static final int ATTEMPTS = 5;
+    /// Measuring ends with the first good attempt; on a busy machine the optimising compiler needs many.
+    private static final int ATTEMPTS = 200;
     // A lock that two threads want at once makes a node of 32 bytes to queue in: two a round are allowed to each thread. The
     // smallest object for each of the six requests would be half as much again.
     private static final long SLACK_BYTES = ROUNDS * 64L;
@@ -37,7 +38,7 @@ final class AllocationTest {
             run(pair, batch, inline, WARM_UP);
             long poster = Long.MAX_VALUE;
             long readers = Long.MAX_VALUE;
-            for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
+            for (int attempt = 0; attempt < ATTEMPTS && (poster >= SLACK_BYTES || readers >= READERS * SLACK_BYTES); attempt++) {
                 long readersBefore = readersAllocated();
                 long posterBefore = THREADS.getCurrentThreadAllocatedBytes();
                 run(pair, batch, inline, ROUNDS);

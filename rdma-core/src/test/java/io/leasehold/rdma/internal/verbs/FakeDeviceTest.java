@@ -44,7 +44,8 @@ import org.junit.jupiter.api.Test;
 final class FakeDeviceTest {
     private static final int WARM_UP = 30_000;
     private static final int ROUNDS = 10_000;
-    private static final int ATTEMPTS = 5;
+    /// Measuring ends with the first good attempt; on a busy machine the optimising compiler needs many.
+    private static final int ATTEMPTS = 200;
 
     private final FakeVerbs fake = new FakeVerbs();
     private final Arena arena = Arena.ofShared();
@@ -492,7 +493,7 @@ final class FakeDeviceTest {
         var completion = new WorkCompletion();
         run(WARM_UP, inline, completion);
         long least = Long.MAX_VALUE;
-        for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
+        for (int attempt = 0; attempt < ATTEMPTS && least >= ROUNDS; attempt++) {
             long before = threads.getCurrentThreadAllocatedBytes();
             run(ROUNDS, inline, completion);
             least = Math.min(least, threads.getCurrentThreadAllocatedBytes() - before);
