@@ -74,6 +74,8 @@ public final class MemoryDesk {
     private static final int NEEDED_PART = 32;
     /// How long a request waits for them to end; those of structures have terms of a second, of which they begin the next at half-time.
     private static final long EXPIRY_NANOS = TimeUnit.MILLISECONDS.toNanos(2500);
+    /// The root of a map whose directory can move is shorter than this, and that of a released client's larger map is longer.
+    private static final long SHORT_ROOT_BYTES_MAX = 16 << 10;
     /// The largest extent: what is kept about one of its size is small.
     private static final long EXTENT_MAX_BYTES = 1L << 30;
 
@@ -570,7 +572,17 @@ public final class MemoryDesk {
     Horizon horizon(Request request) {
         NodeHeap heap = heapOf(request);
         return new Horizon(memory.scrubHorizon(), heap == null ? 0 : heap.reclaimHorizon(), clock.getAsLong() + EXPIRY_NANOS,
-                expectsMore(heap));
+                expectsMore(heap) || meetsUnfinishedRoot(request));
+    }
+
+    /// Whether a released client opens a map that a newer one is still creating, with a shorter root. It would try to create the map
+    /// itself in that root, and fail. A map's first word is written last.
+    private boolean meetsUnfinishedRoot(Request request) {
+        if (!(request instanceof OpenHeap open) || open.rootBytes() <= SHORT_ROOT_BYTES_MAX) {
+            return false;
+        }
+        NodeHeap heap = heapsByName.get(open.name());
+        return heap != null && heap.root().lengthBytes() <= SHORT_ROOT_BYTES_MAX && memory.firstWord(heap.root()) == 0;
     }
 
     private @Nullable NodeHeap heapOf(Request request) {
@@ -591,7 +603,7 @@ public final class MemoryDesk {
     /// [#tidy]; or held up by leases that are about to end.
     boolean mustWait(Request request) {
         if (!lacks(request)) {
-            return false;
+            return meetsUnfinishedRoot(request);
         }
         NodeHeap heap = heapOf(request);
         return memory.mustWaitFor(bytesWanted(request)) || !reclaimable.isEmpty() || expectsMore(heap);
