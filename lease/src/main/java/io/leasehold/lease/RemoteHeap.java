@@ -25,7 +25,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.stream.Stream;
+import java.util.stream.IntStream;
 
 /// A named, growing piece of a node's memory in which one shared structure lives: a fixed root, and extents that sessions cut
 /// blocks from.
@@ -198,8 +198,8 @@ public final class RemoteHeap {
         String operation = "allocate in heap " + name;
         core.state().requireOpen(operation);
         AllocateExtent allocate = new AllocateExtent(identity.id(), kind, minBytes, preferredBytes);
-        Request request = writer == 0 ? allocate : new AllocateAs(writer, allocate);
-        List<ControlCall> calls = Stream.generate(() -> new ControlCall(operation, request, core.deadline(), null)).limit(count).toList();
+        List<ControlCall> calls = IntStream.range(0, count).mapToObj(i -> writer == 0 ? allocate : new AllocateAs(writer, i > 0, allocate))
+                .map(request -> new ControlCall(operation, request, core.deadline(), null)).toList();
         core.control().start(calls);
         List<Extent> extents = new ArrayList<>(count);
         LeaseException failure = null;

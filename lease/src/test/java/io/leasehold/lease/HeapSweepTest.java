@@ -145,6 +145,38 @@ final class HeapSweepTest {
     }
 
     @Test
+    void aSparseHeapThatHadNoRoomAtItsLastSweepIsSweptAgainWhenMemoryIsShort() {
+        List<Lease> leases;
+        try (HeapWriter writer = registered(heap, () -> { })) {
+            List<Extent> blocks = Stream.generate(() -> allocate(writer)).limit(8).toList();
+            session.allocate(2000 << 10);
+            leases = blocks.stream().map(block -> heap.leaseChunk(block.address(), Set.of(AccessRight.READ), LONG, LONG)).toList();
+            writer.heap().retire(blocks.stream().map(block -> new Extent(block.address(), BLOCK_BYTES * 7 / 8)).toList());
+        }
+        try (HeapSweep sweep = heap.sweep(false)) {
+            assertThat(sweep.sparseChunks()).isEmpty();
+            sweep.skip();
+        }
+        leases.forEach(Lease::close);
+        AtomicBoolean isNeeded = new AtomicBoolean();
+        Runnable listener = () -> isNeeded.set(true);
+        heap.onSweepNeeded(listener);
+
+        try {
+            Await.until(LONG, "the notice", () -> {
+                assertThatThrownBy(() -> session.allocate(1 << 20)).isInstanceOf(CapacityException.class);
+                return isNeeded.get();
+            });
+        } finally {
+            Reference.reachabilityFence(listener);
+        }
+
+        try (HeapSweep sweep = heap.sweep(false)) {
+            assertThat(sweep.sparseChunks()).isNotEmpty();
+        }
+    }
+
+    @Test
     void theCatalogueForgetsFreedNames() {
         try (Cluster cluster = Cluster.of(List.of(node.address())); Session all = Session.connect(cluster, SessionOptions.defaults())) {
             all.openOrCreate("stays", 64);

@@ -2,6 +2,7 @@ package io.leasehold.structures;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.collect.Maps;
 import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.Session;
@@ -10,6 +11,7 @@ import io.leasehold.testkit.Await;
 import io.leasehold.testsupport.Tier;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
@@ -136,6 +138,25 @@ final class MemoryReturnTest {
                 map.set(key, new byte[lengths[key]]);
             }
             assertThat(IntStream.range(0, lengths.length).map(key -> map.get(key).length).toArray()).isEqualTo(lengths);
+        }
+    }
+
+    @Test
+    void batchesAndCompactionAdvanceThroughHolesOfOneBlock() {
+        try (Deployment deployment = small(1, Link.SHARED_MEMORY); var map = map(deployment.connect(Deployment.WRITER), "map");
+                var other = map(deployment.connect(Deployment.WRITER), "other")) {
+            AtomicInteger count = new AtomicInteger();
+            while (fits(() -> map.set(count.get(), value(count.get())))) {
+                count.incrementAndGet();
+            }
+            map.removeAll(IntStream.range(0, count.get()).filter(key -> key % 3 != 0).boxed().toList());
+            Map<Integer, byte[]> batch = Maps.toMap(IntStream.range(-128, 0).iterator(), MemoryReturnTest::value);
+
+            Await.until(LONG, "room for the batch", () -> fits(() -> map.putAll(batch)));
+            fill(other, 600);
+
+            assertThat(map).hasSize(Math.ceilDiv(count.get(), 3) + batch.size())
+                    .allSatisfy((key, value) -> assertThat(value).isEqualTo(value(key)));
         }
     }
 

@@ -30,6 +30,7 @@ import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Serves the requests of writers and sweepers, and tells clients which heaps need a sweep. Only the control thread uses it.
@@ -59,6 +60,8 @@ final class HeapUpkeep {
     private final Map<NodeHeap, Long> sweptNanos = new HashMap<>();
     /// Heaps that a writer has left since their last sweep.
     private final Set<NodeHeap> changed = new HashSet<>();
+    /// Heaps whose last sweep found nothing to do.
+    private final Set<NodeHeap> fruitless = new HashSet<>();
     /// Since when each has needed a sweep.
     private Map<NodeHeap, Long> needy = Map.of();
     private long surveyedNanos;
@@ -68,7 +71,7 @@ final class HeapUpkeep {
     private record Writer(NodeHeap heap, long serial) {
     }
 
-    private record Sweep(long id, UUID session, boolean hadGarbage, long heardNanos) {
+    private record Sweep(long id, UUID session, boolean hadGarbage, boolean mayYield, long heardNanos) {
     }
 
     /// @param heaps a live view, by id
@@ -135,6 +138,7 @@ final class HeapUpkeep {
         sweeps.remove(heap);
         sweptNanos.remove(heap);
         changed.remove(heap);
+        fruitless.remove(heap);
     }
 
     Reply beginSweep(NodeSession session, NodeHeap heap, boolean isUrgent) throws RefusedException {
@@ -146,18 +150,18 @@ final class HeapUpkeep {
         if (running != null) {
             end(heap, running, SweepEnd.FAILED);
         }
-        Sweep sweep = new Sweep(++lastSweep, session.id, heap.users().hasGarbage(), clock.getAsLong());
-        sweeps.put(heap, sweep);
+        boolean hasGarbage = heap.users().hasGarbage();
         heap.users().setGarbage(false);
         changed.remove(heap);
         heap.suspectAll();
         boolean isShort = shortage.concerns(heap);
-        if (isShort && isUrgent) {
+        if (isShort && (isUrgent || heap.quarantinedBytes() > heap.chunkBytes() / 2)) {
             shortage.reclaimAll(heap);
         }
         boolean drains = isShort || !heap.users().hasWriters();
-        return new SweepBegun(sweep.id, sweep.hadGarbage,
-                drains ? heap.drain(isShort ? SPARSE_WHEN_SHORT : SPARSE_WHEN_IDLE, ControlCodec.RANGES_MAX) : List.of());
+        List<Range> sparse = drains ? heap.drain(isShort ? SPARSE_WHEN_SHORT : SPARSE_WHEN_IDLE, ControlCodec.RANGES_MAX) : List.of();
+        sweeps.put(heap, new Sweep(++lastSweep, session.id, hasGarbage, hasGarbage || !sparse.isEmpty(), clock.getAsLong()));
+        return new SweepBegun(lastSweep, hasGarbage, sparse);
     }
 
     private boolean isHeld(Sweep sweep) {
@@ -200,13 +204,18 @@ final class HeapUpkeep {
         if (sweep == null || sweep.id != id || !sweep.session.equals(session.id)) {
             throw new RefusedException(Reason.CONFLICT, "sweep " + id + " of heap '" + heap.name() + "' has ended");
         }
-        sweeps.put(heap, new Sweep(id, session.id, sweep.hadGarbage, clock.getAsLong()));
+        sweeps.put(heap, new Sweep(id, session.id, sweep.hadGarbage, sweep.mayYield, clock.getAsLong()));
         return sweep;
     }
 
     private void end(NodeHeap heap, Sweep sweep, SweepEnd end) {
         sweeps.remove(heap);
         sweptNanos.put(heap, clock.getAsLong());
+        if (end == SweepEnd.NEEDLESS) {
+            fruitless.add(heap);
+        } else {
+            fruitless.remove(heap);
+        }
         List<Range> garbage = heap.takeSuspects();
         if (end == SweepEnd.COMPLETE) {
             heap.retire(garbage);
@@ -219,7 +228,7 @@ final class HeapUpkeep {
         } else if (end == SweepEnd.FAILED || sweep.hadGarbage) {
             heap.users().setGarbage(true);
         }
-        heap.stopDraining(false);
+        heap.stopDraining();
     }
 
     Notices notices(NodeSession session, BeatReply beat) {
@@ -239,8 +248,15 @@ final class HeapUpkeep {
     boolean expectsMemory(@Nullable NodeHeap except) {
         survey();
         long nowNanos = clock.getAsLong();
-        return sweeps.keySet().stream().anyMatch(heap -> !heap.equals(except))
-                || needy.entrySet().stream().anyMatch(need -> !need.getKey().equals(except) && nowNanos - need.getValue() < RESPONSE_NANOS);
+        Stream<NodeHeap> asked = needy.entrySet().stream().filter(need -> nowNanos - need.getValue() < RESPONSE_NANOS)
+                .map(Map.Entry::getKey);
+        return Stream.concat(sweeps.keySet().stream(), asked).anyMatch(heap -> !heap.equals(except) && mayYield(heap));
+    }
+
+    /// A full node asks for sweeps again and again. Requests that waited for each of them would never be refused in time.
+    private boolean mayYield(NodeHeap heap) {
+        Sweep running = sweeps.get(heap);
+        return !fruitless.contains(heap) || heap.users().hasGarbage() || (running != null && running.mayYield);
     }
 
     private void survey() {
@@ -260,7 +276,9 @@ final class HeapUpkeep {
         if (!users.allowUpkeep() || sweptNanos.containsKey(heap) || (running != null && isHeld(running))) {
             return false;
         }
-        boolean mayShrink = users.hasWriters() ? shortage.concerns(heap) : changed.contains(heap);
+        // A heap without writers may have had no room to compact into at its last sweep, while its quarantine was full.
+        boolean mayShrink = users.hasWriters() ? shortage.concerns(heap)
+                : changed.contains(heap) || (shortage.concerns(heap) && heap.isCompactable(SPARSE_WHEN_SHORT));
         return running != null || users.hasGarbage() || (mayShrink && heap.chunkBytes() >= smallBytes);
     }
 }

@@ -173,7 +173,7 @@ public final class MemoryDesk {
     /// Returns the allocation or retirement that a writer's request carries, and any other request as it is.
     Request admit(NodeSession session, Request request) throws RefusedException {
         switch (request) {
-            case AllocateAs(long writer, AllocateExtent allocate) -> {
+            case AllocateAs(long writer, boolean _, AllocateExtent allocate) -> {
                 upkeep.requireWriter(session, writer, allocate.heap());
                 return allocate;
             }
@@ -465,6 +465,14 @@ public final class MemoryDesk {
         return new Allocated(extent.offset(), extent.lengthBytes());
     }
 
+    /// Serves a spare extent only from memory that is ready.
+    Reply allocateSpare(NodeSession session, AllocateExtent request) throws RefusedException {
+        if (lacks(request)) {
+            throw new RefusedException(Reason.OUT_OF_MEMORY, "the node has no memory to spare");
+        }
+        return allocateExtent(session, request);
+    }
+
     Reply retire(NodeSession session, Retire request) throws RefusedException {
         String fault = heap(session, request.heap()).retire(request.ranges());
         if (fault != null) {
@@ -509,11 +517,10 @@ public final class MemoryDesk {
     /// acquire others. They end at deadlines that their holders know, who may rely on them until then without using them.
     void makeRoom(NodeSession session, Request request) {
         if (lacks(request)) {
-            NodeHeap lacking = heapOf(request);
-            if (lacking != null) {
-                lacking.stopDraining(true);
+            if (request instanceof AllocateExtent extent) {
+                heaps.get(extent.heap()).stopDrainingFor(extent.kind(), extent.minBytes());
             }
-            shortage.lacks(lacking == null ? 0 : lacking.id());
+            shortage.lacks(request instanceof AllocateExtent extent ? extent.heap() : 0);
         }
         if (!(request instanceof AllocateExtent(long id, HeapKind kind, long minBytes, long preferredBytes)) || minBytes > memory.bytes()) {
             return;

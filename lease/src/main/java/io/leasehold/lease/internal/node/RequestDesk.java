@@ -151,7 +151,12 @@ final class RequestDesk {
             }
             default -> {
                 try {
-                    serveOrQueue(session, requestId, memory.admit(session, request));
+                    Request admitted = memory.admit(session, request);
+                    if (request instanceof AllocateAs as && as.isSpare()) {
+                        session.answer(requestId, memory.allocateSpare(session, as.allocate()));
+                    } else {
+                        serveOrQueue(session, requestId, admitted);
+                    }
                 } catch (RefusedException e) {
                     session.answer(requestId, e.reply());
                 }

@@ -293,7 +293,7 @@ public final class ControlCodec {
             case PollNotices(Beat beat) -> writeRequest(beat, writer);
             case AddWriter(long heap, long number) -> writer.u64(heap).u64(number);
             case RemoveWriter(long number, boolean isClean) -> writer.u64(number).bool(isClean);
-            case AllocateAs(long number, AllocateExtent allocate) -> writeRequest(allocate, writer.u64(number));
+            case AllocateAs as -> writeRequest(as.allocate(), writer.u64(as.writer()).bool(as.isSpare()));
             case RetireAs(long number, Retire retire) -> writeRequest(retire, writer.u64(number));
             case CountUnregistered(long heap) -> writer.u64(heap);
             case BeginSweep(long heap, boolean isUrgent) -> writer.u64(heap).bool(isUrgent);
@@ -415,7 +415,7 @@ public final class ControlCodec {
             case Opcode.POLL_NOTICES -> new PollNotices(new Beat(in.u64()));
             case Opcode.ADD_WRITER -> new AddWriter(in.u64(), in.u64());
             case Opcode.REMOVE_WRITER -> new RemoveWriter(in.u64(), in.bool());
-            case Opcode.ALLOCATE_AS -> new AllocateAs(in.u64(), (AllocateExtent) readRequest(Opcode.ALLOCATE_EXTENT, in));
+            case Opcode.ALLOCATE_AS -> new AllocateAs(in.u64(), in.bool(), (AllocateExtent) readRequest(Opcode.ALLOCATE_EXTENT, in));
             case Opcode.RETIRE_AS -> new RetireAs(in.u64(), (Retire) readRequest(Opcode.RETIRE, in));
             case Opcode.COUNT_UNREGISTERED -> new CountUnregistered(in.u64());
             case Opcode.BEGIN_SWEEP -> new BeginSweep(in.u64(), in.bool());

@@ -193,7 +193,9 @@ public sealed interface ControlMessage {
     }
 
     /// As `allocate`, provided that `writer` is registered for that heap.
-    record AllocateAs(long writer, AllocateExtent allocate) implements Request {
+    ///
+    /// @param isSpare whether the writer can do without the extent; then the node neither waits for memory nor makes room
+    record AllocateAs(long writer, boolean isSpare, AllocateExtent allocate) implements Request {
     }
 
     /// As `retire`, provided that `writer` is registered for that heap.

@@ -32,9 +32,11 @@ import java.util.stream.IntStream;
 /// It walks the subtables in the janitor's order, so it meets each entry that is present throughout. It withdraws the tentative slots
 /// that it meets, as a rival would: those of dead clients would stay for good, and a live client only repeats its insertion.
 final class MapSweeper implements Sweeper {
-    /// Steps of one doorbell, and about how many bytes they move at most.
+    /// The most steps of one doorbell.
     private static final int GROUP = 64;
-    private static final int GROUP_BYTES_MAX = 1 << 20;
+    /// A doorbell takes no further block beyond this. On a fragmented heap the allocator keeps the write leases of only the last 64 KiB,
+    /// so a longer group would lose its first leases on each attempt.
+    private static final int GROUP_BYTES_MAX = 32 << 10;
     private static final int DIRECTORY_RANGE = 1 << 14;
     private static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG.withOrder(ByteOrder.LITTLE_ENDIAN);
 

@@ -66,7 +66,7 @@ public final class Departures {
             List<Range> range = List.of(new Range(space.offset(), space.lengthBytes()));
             Request back = switch (request) {
                 case AllocateExtent extent -> new Retire(extent.heap(), range);
-                case AllocateAs(long writer, AllocateExtent extent) -> new RetireAs(writer, new Retire(extent.heap(), range));
+                case AllocateAs as -> new RetireAs(as.writer(), new Retire(as.allocate().heap(), range));
                 default -> new Free(space.offset());
             };
             control.send("return of memory that came too late", back, deadline.getAsLong(), (_, _) -> { });

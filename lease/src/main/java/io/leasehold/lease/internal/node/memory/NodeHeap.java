@@ -7,6 +7,7 @@ import io.leasehold.lease.internal.node.memory.FreeRanges.Span;
 import io.leasehold.lease.internal.protocol.ControlMessage.Range;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.EnumMap;
@@ -346,8 +347,7 @@ public final class NodeHeap {
     public List<Range> drain(double livePartMax, int countMax) {
         List<Range> sparse = new ArrayList<>();
         for (HeapKind kind : HeapKind.values()) {
-            List<HeapChunk> ofKind = chunks.values().stream().filter(chunk -> chunk.kind == kind && !chunk.isDraining).toList();
-            for (HeapChunk chunk : Compaction.choose(ofKind, livePartMax, memory.freeBytes() / 2, countMax - sparse.size())) {
+            for (HeapChunk chunk : sparsest(kind, livePartMax, countMax - sparse.size())) {
                 setDraining(chunk, true);
                 if (chunk.allocatedBytes() > 0) {
                     sparse.add(new Range(chunk.space.offset(), chunk.bytes()));
@@ -357,10 +357,29 @@ public final class NodeHeap {
         return sparse;
     }
 
-    /// Allocates from draining chunks again; from the vacant ones only if `evenIfVacant`.
-    public void stopDraining(boolean evenIfVacant) {
+    /// Whether [#drain] would choose a chunk.
+    public boolean isCompactable(double livePartMax) {
+        return Arrays.stream(HeapKind.values()).anyMatch(kind -> !sparsest(kind, livePartMax, 1).isEmpty());
+    }
+
+    private List<HeapChunk> sparsest(HeapKind kind, double livePartMax, int countMax) {
+        List<HeapChunk> ofKind = chunks.values().stream().filter(chunk -> chunk.kind == kind && !chunk.isDraining).toList();
+        return Compaction.choose(ofKind, livePartMax, memory.freeBytes() / 2, countMax);
+    }
+
+    /// Allocates again from the draining chunks that still hold blocks.
+    public void stopDraining() {
         for (HeapChunk chunk : chunks.values()) {
-            setDraining(chunk, chunk.isDraining && chunk.allocatedBytes() == 0 && !evenIfVacant);
+            setDraining(chunk, chunk.isDraining && chunk.allocatedBytes() == 0);
+        }
+    }
+
+    /// Allocates again from as few draining chunks as give room for `minBytes`, the fullest first. The others go on emptying.
+    public void stopDrainingFor(HeapKind kind, long minBytes) {
+        List<HeapChunk> draining = chunks.values().stream().filter(chunk -> chunk.kind == kind && chunk.isDraining)
+                .sorted(Comparator.comparingDouble(HeapChunk::livePart).reversed()).toList();
+        for (int i = 0; i < draining.size() && lacks(kind, minBytes); i++) {
+            setDraining(draining.get(i), false);
         }
     }
 

@@ -75,6 +75,7 @@ public final class SpreadMemory implements HeapMemory {
     private final AtomicReferenceArray<@Nullable String> lost = new AtomicReferenceArray<>(NODES_MAX);
     private final ReentrantLock[] opening = new ReentrantLock[LOCKS];
     private final ArrayBlockingQueue<SpreadAccess> idle = new ArrayBlockingQueue<>(POOLED_ACCESSES);
+    private final FullNodes fullNodes = new FullNodes(SystemSources.NANOS);
     private volatile boolean closed;
 
     /// The memory whose root is that of `heap`; see [#admitRoot()].
@@ -339,12 +340,12 @@ public final class SpreadMemory implements HeapMemory {
 
     @Override
     public long allocate(HeapKind kind, int lengthBytes, long near) {
-        if (near == 0) {
+        int node = Memory.node(near);
+        if (near == 0 || fullNodes.contains(node)) {
             return allocate(kind, lengthBytes);
         }
-        int node = Memory.node(near);
         try {
-            return part(node).allocate(kind, lengthBytes);
+            return allocateOn(node, kind, lengthBytes);
         } catch (CapacityException | NodeUnavailableException e) {
             return allocateAnywhere(kind, lengthBytes, node, e);
         }
@@ -352,23 +353,32 @@ public final class SpreadMemory implements HeapMemory {
 
     @Override
     public long allocateBeside(HeapKind kind, int lengthBytes, long near) {
-        return part(Memory.node(near)).allocate(kind, lengthBytes);
+        return allocateOn(Memory.node(near), kind, lengthBytes);
     }
 
     /// @param tried the node that was tried before, or −1
     private long allocateAnywhere(HeapKind kind, int lengthBytes, int tried, @Nullable LeaseException before) {
         LeaseException failure = before;
-        for (int node : session.nodes(Placement.anywhere())) {
+        for (int node : fullNodes.last(session.nodes(Placement.anywhere()))) {
             if (node == tried) {
                 continue;
             }
             try {
-                return part(node).allocate(kind, lengthBytes);
+                return allocateOn(node, kind, lengthBytes);
             } catch (CapacityException | NodeUnavailableException e) {
                 failure = failure == null ? e : failure;
             }
         }
         throw failure != null ? failure : NodeUnavailableException.of("the cluster has no memory node", null);
+    }
+
+    private long allocateOn(int node, HeapKind kind, int lengthBytes) {
+        try {
+            return part(node).allocate(kind, lengthBytes);
+        } catch (CapacityException e) {
+            fullNodes.add(node);
+            throw e;
+        }
     }
 
     @Override
