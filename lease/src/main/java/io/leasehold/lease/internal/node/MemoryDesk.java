@@ -43,7 +43,6 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Request;
 import io.leasehold.lease.internal.protocol.ControlMessage.Retire;
 import io.leasehold.lease.internal.protocol.ControlMessage.RetireAs;
 import io.leasehold.lease.internal.protocol.RefusedException;
-import java.lang.System.Logger.Level;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -54,7 +53,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -66,31 +64,18 @@ public final class MemoryDesk {
     /// Ranges that leave quarantine, and bytes that are zeroed, between two looks at the network.
     private static final int RECLAIM_STEP = 256;
     private static final long SCRUB_STEP_BYTES = 256 << 10;
-    /// Leases are not extended any more when a heap has to grow while more than such a part of the node's memory waits for them in it.
-    /// Those that most of it waits for are enough: clients have to get others, and to look again at all that they remembered.
-    private static final int TOLERATED_PART = 4;
-    /// Where there is nothing left to grow by, that happens for less, but not for a little: a node that is almost full for good must not do
-    /// it again and again.
-    private static final int NEEDED_PART = 32;
-    /// How long a request waits for them to end; those of structures have terms of a second, of which they begin the next at half-time.
-    private static final long EXPIRY_NANOS = TimeUnit.MILLISECONDS.toNanos(2500);
-    /// The root of a map whose directory can move is shorter than this, and that of a released client's larger map is longer.
-    private static final long SHORT_ROOT_BYTES_MAX = 16 << 10;
     /// The largest extent: what is kept about one of its size is small.
     private static final long EXTENT_MAX_BYTES = 1L << 30;
 
-    private static final System.Logger LOG = System.getLogger(MemoryDesk.class.getName());
-
     private final NodeOptions options;
-    private final LongSupplier clock;
     private final NodeMemory memory;
     private final CallTargets callTargets;
     private final Permissions permissions;
     private final long leaseBytesMax;
     private final Consumer<Allocation> evict;
-    private final Consumer<Collection<Long>> letExpire;
     private final Shortage shortage;
     private final HeapUpkeep upkeep;
+    private final MemoryWaits waits;
     private final CatalogueEntries catalogue;
     private final Map<String, Allocation> named = new HashMap<>();
     private final Map<Long, Allocation> namedById = new HashMap<>();
@@ -108,20 +93,24 @@ public final class MemoryDesk {
     MemoryDesk(NodeOptions options, NodeMemory memory, CallTargets callTargets, long leaseBytesMax, Consumer<Allocation> evict,
             Consumer<Collection<Long>> letExpire) {
         this.options = options;
-        clock = options.clock();
+        LongSupplier clock = options.clock();
         this.memory = memory;
         this.callTargets = callTargets;
         permissions = new Permissions(options.policy());
         this.leaseBytesMax = leaseBytesMax;
         this.evict = evict;
-        this.letExpire = letExpire;
         shortage = new Shortage(heaps.values(), letExpire, clock);
         upkeep = new HeapUpkeep(heaps, shortage, clock, memory.bytes());
         catalogue = new CatalogueEntries(memory);
+        waits = new MemoryWaits(this, shortage, permissions, letExpire, clock);
     }
 
     HeapUpkeep upkeep() {
         return upkeep;
+    }
+
+    MemoryWaits waits() {
+        return waits;
     }
 
     NodeMemory memory() {
@@ -467,7 +456,7 @@ public final class MemoryDesk {
 
     /// Serves a spare extent only from memory that is ready.
     Reply allocateSpare(NodeSession session, AllocateExtent request) throws RefusedException {
-        if (lacks(request)) {
+        if (waits.lacks(request)) {
             throw new RefusedException(Reason.OUT_OF_MEMORY, "the node has no memory to spare");
         }
         return allocateExtent(session, request);
@@ -513,34 +502,8 @@ public final class MemoryDesk {
         return heap;
     }
 
-    /// If a request has a heap grow of which much waits for leases to end, has those expire that exclude nobody, and whose holders can
-    /// acquire others. They end at deadlines that their holders know, who may rely on them until then without using them.
-    void makeRoom(NodeSession session, Request request) {
-        if (lacks(request)) {
-            if (request instanceof AllocateExtent extent) {
-                heaps.get(extent.heap()).stopDrainingFor(extent.kind(), extent.minBytes());
-            }
-            shortage.lacks(request instanceof AllocateExtent extent ? extent.heap() : 0);
-        }
-        if (!(request instanceof AllocateExtent(long id, HeapKind kind, long minBytes, long preferredBytes)) || minBytes > memory.bytes()) {
-            return;
-        }
-        NodeHeap heap = heaps.get(id);
-        if (heap == null || !heap.mustGrowFor(kind, minBytes, preferredBytes)) {
-            return;
-        }
-        long tolerated = memory.bytes() / TOLERATED_PART;
-        Set<Long> leases = heap.lacks(kind, minBytes) ? heap.leasesWaitedFor(kind, memory.bytes() / NEEDED_PART, Long.MAX_VALUE)
-                : heap.leasesWaitedFor(kind, tolerated, tolerated * 3 / 4);
-        if (!leases.isEmpty() && permissions.mayChange(session, heap.target())) {
-            LOG.log(Level.DEBUG, "heap {0}: {1} bytes wait for leases, which are not extended any more", heap.name(),
-                    heap.quarantinedBytes());
-            letExpire.accept(leases);
-        }
-    }
-
     /// How much a request asks for; 0 if it needs no memory, or more than the node has.
-    private long bytesWanted(Request request) {
+    long bytesWanted(Request request) {
         long bytes = switch (request) {
             case Allocate allocate -> allocate.bytes();
             case OpenNamed open -> open.create() && !named.containsKey(open.name()) ? open.bytes() : 0;
@@ -552,68 +515,18 @@ public final class MemoryDesk {
         return bytes > memory.bytes() ? 0 : Math.max(0, bytes);
     }
 
-    private boolean lacks(Request request) {
-        long bytes = bytesWanted(request);
-        return bytes > 0 && (request instanceof AllocateExtent extent ? heaps.get(extent.heap()).lacks(extent.kind(), bytes)
-                : NodeMemory.roundUp(bytes) > memory.longestFreeBytes());
+    @Nullable NodeHeap findHeap(long id) {
+        return heaps.get(id);
     }
 
-    /// Whether memory is about to become free: in `heap` by leases that end, or in the node by chunks that heaps give back.
-    private boolean expectsMore(@Nullable NodeHeap heap) {
-        return heap != null && heap.expectsMore() || memory.hasOffers() || shortage.expectsChunks() || upkeep.expectsMemory(heap);
+    @Nullable NodeHeap findHeap(String name) {
+        return heapsByName.get(name);
     }
 
     // ---- work that can wait
 
-    /// What was free when a request came, but neither reclaimed nor zeroed: it waits for that, and for nothing that comes after but what
-    /// leases hold up that are about to end.
-    ///
-    /// @param scrubbedBytes as of [NodeMemory#scrubHorizon]
-    /// @param reclaimedBatches as of [NodeHeap#reclaimHorizon], if it is about a heap
-    /// @param expiryNanos until when it waits for leases
-    /// @param expectsMore whether it waits for any
-    record Horizon(long scrubbedBytes, long reclaimedBatches, long expiryNanos, boolean expectsMore) {
-    }
-
-    /// How long a request that came now would wait at most.
-    Horizon horizon(Request request) {
-        NodeHeap heap = heapOf(request);
-        return new Horizon(memory.scrubHorizon(), heap == null ? 0 : heap.reclaimHorizon(), clock.getAsLong() + EXPIRY_NANOS,
-                expectsMore(heap) || meetsUnfinishedRoot(request));
-    }
-
-    /// Whether a released client opens a map that a newer one is still creating, with a shorter root. It would try to create the map
-    /// itself in that root, and fail. A map's first word is written last.
-    private boolean meetsUnfinishedRoot(Request request) {
-        if (!(request instanceof OpenHeap open) || open.rootBytes() <= SHORT_ROOT_BYTES_MAX) {
-            return false;
-        }
-        NodeHeap heap = heapsByName.get(open.name());
-        return heap != null && heap.root().lengthBytes() <= SHORT_ROOT_BYTES_MAX && memory.firstWord(heap.root()) == 0;
-    }
-
-    private @Nullable NodeHeap heapOf(Request request) {
-        return request instanceof AllocateExtent extent ? heaps.get(extent.heap()) : null;
-    }
-
-    /// Whether a request that came at a time must wait still.
-    boolean mustWait(Request request, Horizon until) {
-        NodeHeap heap = heapOf(request);
-        boolean isTidy = memory.scrubbedBytes() >= until.scrubbedBytes
-                && (heap == null || heap.reclaimedBatches() >= until.reclaimedBatches);
-        // A chunk that has come back for the request must still be zeroed.
-        boolean mayWait = clock.getAsLong() - until.expiryNanos < 0 && (until.expectsMore || expectsMore(heap));
-        return (!isTidy || mayWait) && mustWait(request);
-    }
-
-    /// Whether a request asks for memory that is free, but neither reclaimed nor zeroed yet, so that it is served after some steps of
-    /// [#tidy]; or held up by leases that are about to end.
-    boolean mustWait(Request request) {
-        if (!lacks(request)) {
-            return meetsUnfinishedRoot(request);
-        }
-        NodeHeap heap = heapOf(request);
-        return memory.mustWaitFor(bytesWanted(request)) || !reclaimable.isEmpty() || expectsMore(heap);
+    boolean hasReclaimable() {
+        return !reclaimable.isEmpty();
     }
 
     /// A lease has ended.

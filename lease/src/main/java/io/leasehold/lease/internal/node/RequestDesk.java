@@ -76,7 +76,7 @@ final class RequestDesk {
     // Requests for memory that is free, but was not zeroed yet, or that leases hold up which are about to end.
     private final ArrayDeque<Waiting> waiting = new ArrayDeque<>();
 
-    private record Waiting(NodeSession session, long requestId, Request request, MemoryDesk.Horizon until) {
+    private record Waiting(NodeSession session, long requestId, Request request, MemoryWaits.Horizon until) {
     }
 
     RequestDesk(NodeOptions options, Backing backing, SessionTable sessions, LeaseRegister leases, MemoryDesk memory,
@@ -165,9 +165,9 @@ final class RequestDesk {
     }
 
     private void serveOrQueue(NodeSession session, long requestId, Request request) {
-        memory.makeRoom(session, request);
-        if (memory.mustWait(request)) {
-            waiting.add(new Waiting(session, requestId, request, memory.horizon(request)));
+        memory.waits().makeRoom(session, request);
+        if (memory.waits().mustWait(request)) {
+            waiting.add(new Waiting(session, requestId, request, memory.waits().horizon(request)));
         } else {
             session.answer(requestId, answer(session, request));
         }
@@ -183,8 +183,8 @@ final class RequestDesk {
             if (next.session.ended) {
                 continue;
             }
-            memory.makeRoom(next.session, next.request);
-            if (memory.mustWait(next.request, next.until)) {
+            memory.waits().makeRoom(next.session, next.request);
+            if (memory.waits().mustWait(next.request, next.until)) {
                 waiting.addLast(next);
             } else {
                 next.session.answer(next.requestId, answer(next.session, next.request));

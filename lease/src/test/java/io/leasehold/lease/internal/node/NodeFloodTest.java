@@ -238,14 +238,14 @@ final class NodeFloodTest {
         }
         freed.forEach(memory::free);
         Request request = new Allocate(3 * MIB);
-        MemoryDesk.Horizon horizon = desk.horizon(request);
-        assertThat(desk.mustWait(request, horizon)).isTrue();
-        for (int steps = 0; desk.mustWait(request, horizon); steps++) {
+        MemoryWaits.Horizon horizon = desk.waits().horizon(request);
+        assertThat(desk.waits().mustWait(request, horizon)).isTrue();
+        for (int steps = 0; desk.waits().mustWait(request, horizon); steps++) {
             assertThat(steps).isLessThan(3 * 4);
             // Somebody else frees as much as is zeroed.
             memory.free(memory.allocate(256 << 10, use));
             desk.tidy();
         }
-        assertThat(desk.mustWait(request, desk.horizon(request))).as("who comes now waits").isTrue();
+        assertThat(desk.waits().mustWait(request, desk.waits().horizon(request))).as("who comes now waits").isTrue();
     }
 }

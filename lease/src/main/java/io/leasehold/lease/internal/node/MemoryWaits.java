@@ -1,0 +1,138 @@
+package io.leasehold.lease.internal.node;
+
+import io.leasehold.lease.HeapKind;
+import io.leasehold.lease.internal.node.grant.NodeSession;
+import io.leasehold.lease.internal.node.grant.Permissions;
+import io.leasehold.lease.internal.node.memory.NodeHeap;
+import io.leasehold.lease.internal.node.memory.NodeMemory;
+import io.leasehold.lease.internal.protocol.ControlMessage.AllocateExtent;
+import io.leasehold.lease.internal.protocol.ControlMessage.OpenHeap;
+import io.leasehold.lease.internal.protocol.ControlMessage.Request;
+import java.lang.System.Logger.Level;
+import java.util.Collection;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/// Makes room for a request that lacks memory, and decides how long the request waits for it. Only the control thread uses it.
+final class MemoryWaits {
+    /// The node lets leases expire when a heap must grow while more than this part of the node's memory is in its quarantine.
+    private static final int TOLERATED_PART = 4;
+    /// The same for a heap that cannot grow. A lower bound would cost the clients of an almost full node their leases again and again.
+    private static final int NEEDED_PART = 32;
+    /// How long a request waits for leases to end. Structures have terms of a second, and extend them at half-time.
+    private static final long EXPIRY_NANOS = TimeUnit.MILLISECONDS.toNanos(2500);
+    /// The root of a map whose directory can move is shorter than this, and that of a released client's larger map is longer.
+    private static final long SHORT_ROOT_BYTES_MAX = 16 << 10;
+
+    private static final System.Logger LOG = System.getLogger(MemoryWaits.class.getName());
+
+    private final MemoryDesk desk;
+    private final NodeMemory memory;
+    private final Shortage shortage;
+    private final Permissions permissions;
+    private final Consumer<Collection<Long>> letExpire;
+    private final LongSupplier clock;
+
+    MemoryWaits(MemoryDesk desk, Shortage shortage, Permissions permissions, Consumer<Collection<Long>> letExpire, LongSupplier clock) {
+        this.desk = desk;
+        memory = desk.memory();
+        this.shortage = shortage;
+        this.permissions = permissions;
+        this.letExpire = letExpire;
+        this.clock = clock;
+    }
+
+    /// If a request has a heap grow of which much waits for leases to end, has those expire that exclude nobody, and whose holders can
+    /// acquire others. They end at deadlines that their holders know, who may rely on them until then without using them.
+    void makeRoom(NodeSession session, Request request) {
+        if (lacks(request)) {
+            NodeHeap lacking = heapOf(request);
+            if (lacking != null && request instanceof AllocateExtent extent) {
+                lacking.stopDrainingFor(extent.kind(), extent.minBytes());
+            }
+            shortage.lacks(lacking == null ? 0 : lacking.id());
+        }
+        if (!(request instanceof AllocateExtent(long id, HeapKind kind, long minBytes, long preferredBytes)) || minBytes > memory.bytes()) {
+            return;
+        }
+        NodeHeap heap = desk.findHeap(id);
+        if (heap == null || !heap.mustGrowFor(kind, minBytes, preferredBytes)) {
+            return;
+        }
+        long tolerated = memory.bytes() / TOLERATED_PART;
+        Set<Long> leases = heap.lacks(kind, minBytes) ? heap.leasesWaitedFor(kind, memory.bytes() / NEEDED_PART, Long.MAX_VALUE)
+                : heap.leasesWaitedFor(kind, tolerated, tolerated * 3 / 4);
+        if (!leases.isEmpty() && permissions.mayChange(session, heap.target())) {
+            LOG.log(Level.DEBUG, "heap {0}: {1} bytes wait for leases, which are not extended any more", heap.name(),
+                    heap.quarantinedBytes());
+            letExpire.accept(leases);
+        }
+    }
+
+    boolean lacks(Request request) {
+        long bytes = desk.bytesWanted(request);
+        NodeHeap heap = heapOf(request);
+        return bytes > 0 && (heap != null && request instanceof AllocateExtent extent ? heap.lacks(extent.kind(), bytes)
+                : NodeMemory.roundUp(bytes) > memory.longestFreeBytes());
+    }
+
+    /// Whether memory is about to become free: in `heap` by leases that end, or in the node by chunks that heaps give back.
+    private boolean expectsMore(@Nullable NodeHeap heap) {
+        return (heap != null && heap.expectsMore()) || memory.hasOffers() || shortage.expectsChunks()
+                || desk.upkeep().expectsMemory(heap);
+    }
+
+    /// What was free when a request came, but neither reclaimed nor zeroed: it waits for that, and for nothing that comes after but what
+    /// leases hold up that are about to end.
+    ///
+    /// @param scrubbedBytes as of [NodeMemory#scrubHorizon]
+    /// @param reclaimedBatches as of [NodeHeap#reclaimHorizon], if it is about a heap
+    /// @param expiryNanos until when it waits for leases
+    /// @param expectsMore whether it waits for any
+    record Horizon(long scrubbedBytes, long reclaimedBatches, long expiryNanos, boolean expectsMore) {
+    }
+
+    /// How long a request that came now would wait at most.
+    Horizon horizon(Request request) {
+        NodeHeap heap = heapOf(request);
+        return new Horizon(memory.scrubHorizon(), heap == null ? 0 : heap.reclaimHorizon(), clock.getAsLong() + EXPIRY_NANOS,
+                expectsMore(heap) || meetsUnfinishedRoot(request));
+    }
+
+    /// Whether a released client opens a map that a newer one is still creating, with a shorter root. It would try to create the map
+    /// itself in that root, and fail. A map's first word is written last.
+    private boolean meetsUnfinishedRoot(Request request) {
+        if (!(request instanceof OpenHeap open) || open.rootBytes() <= SHORT_ROOT_BYTES_MAX) {
+            return false;
+        }
+        NodeHeap heap = desk.findHeap(open.name());
+        return heap != null && heap.root().lengthBytes() <= SHORT_ROOT_BYTES_MAX && memory.firstWord(heap.root()) == 0;
+    }
+
+    private @Nullable NodeHeap heapOf(Request request) {
+        return request instanceof AllocateExtent extent ? desk.findHeap(extent.heap()) : null;
+    }
+
+    /// Whether a request that came at a time must wait still.
+    boolean mustWait(Request request, Horizon until) {
+        NodeHeap heap = heapOf(request);
+        boolean isTidy = memory.scrubbedBytes() >= until.scrubbedBytes
+                && (heap == null || heap.reclaimedBatches() >= until.reclaimedBatches);
+        // A chunk that has come back for the request must still be zeroed.
+        boolean mayWait = clock.getAsLong() - until.expiryNanos < 0 && (until.expectsMore || expectsMore(heap));
+        return (!isTidy || mayWait) && mustWait(request);
+    }
+
+    /// Whether a request asks for memory that is free, but neither reclaimed nor zeroed yet, so that it is served after some steps of
+    /// [MemoryDesk#tidy]; or held up by leases that are about to end.
+    boolean mustWait(Request request) {
+        if (!lacks(request)) {
+            return meetsUnfinishedRoot(request);
+        }
+        NodeHeap heap = heapOf(request);
+        return memory.mustWaitFor(desk.bytesWanted(request)) || desk.hasReclaimable() || expectsMore(heap);
+    }
+}
