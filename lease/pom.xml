@@ -14,8 +14,8 @@
   <description>Memory node, sessions, leases, allocator, cluster clock, recovery</description>
 
   <properties>
-    <!-- Most tests wait for deadlines; two JVMs wait for half as long. -->
-    <forkCount>2</forkCount>
+    <!-- Most tests wait for deadlines; three JVMs keep two cores busy. -->
+    <forkCount>3</forkCount>
     <!-- Tests count the allocations of optimised code. -->
     <test.jit.level>4</test.jit.level>
   </properties>

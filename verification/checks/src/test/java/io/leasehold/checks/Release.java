@@ -4,15 +4,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.abort;
 
 import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.channels.FileLock;
 import java.nio.file.FileSystem;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/// Builds the released commit from the git history, and caches it under `target`. Not thread-safe.
+/// Builds the released commit from the git history, and caches it under `target`. Test JVMs that run side by side take turns.
 ///
 /// Where the history is absent, each method skips the calling test.
 final class Release {
@@ -27,20 +30,15 @@ final class Release {
 
     /// Opens the released source tree; the caller closes it.
     static FileSystem sources() throws IOException {
-        Path archive = Files.createDirectories(CACHE).resolve("sources.zip");
-        if (!Files.exists(archive)) {
+        return FileSystems.newFileSystem(cached("sources.zip", partial -> {
             requireHistory();
-            Path partial = CACHE.resolve("partial.zip");
-            assertThat(git("archive", "--output", partial.toString(), COMMIT)).as("git archive succeeded").isTrue();
-            Files.move(partial, archive);
-        }
-        return FileSystems.newFileSystem(archive);
+            assertThat(git("archive", "--format", "zip", "--output", partial.toString(), COMMIT)).as("git archive succeeded").isTrue();
+        }));
     }
 
     /// Returns one jar with the released [#MODULES].
     static Path jar() throws IOException {
-        Path jar = CACHE.resolve("leasehold.jar");
-        if (!Files.exists(jar)) {
+        return cached("leasehold.jar", partial -> {
             try (FileSystem tree = sources()) {
                 List<Path> sources = new ArrayList<>();
                 for (String module : MODULES) {
@@ -48,10 +46,26 @@ final class Release {
                 }
                 Path classes = CACHE.resolve("classes");
                 assertThat(Javac.compile(sources, Project.withLibraries(), classes)).isEmpty();
-                Files.move(Jars.pack(CACHE.resolve("partial.jar"), List.of(classes, tree.getPath("rdma-core/src/main/resources"))), jar);
+                Jars.pack(partial, List.of(classes, tree.getPath("rdma-core/src/main/resources")));
+            }
+        });
+    }
+
+    private interface Maker {
+        void make(Path file) throws IOException;
+    }
+
+    private static Path cached(String name, Maker maker) throws IOException {
+        Path file = Files.createDirectories(CACHE).resolve(name);
+        try (FileChannel turn = FileChannel.open(CACHE.resolve(name + ".lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+                FileLock _ = turn.lock()) {
+            if (!Files.exists(file)) {
+                Path partial = CACHE.resolve("partial-" + name);
+                maker.make(partial);
+                Files.move(partial, file);
             }
         }
-        return jar;
+        return file;
     }
 
     private static void requireHistory() throws IOException {
