@@ -35,6 +35,8 @@
     <argLine/>
     <!-- The highest JIT level of the test JVMs. Modules that count allocations keep it at 4, for escape analysis. -->
     <test.jit.level>4</test.jit.level>
+    <!-- The JUnit tag whose tests this tier leaves out. -->
+    <test.excluded.tag>unused</test.excluded.tag>
 
     <archunit.version>1.5.0</archunit.version>
     <assertj.version>3.27.7</assertj.version>
@@ -159,6 +161,7 @@
             <!-- Class path: test engines and package-private access need no flags there. -->
             <useModulePath>false</useModulePath>
             <argLine>@{argLine} -Xmx2g --enable-native-access=ALL-UNNAMED -XX:TieredStopAtLevel=${test.jit.level}</argLine>
+            <excludedGroups>${test.excluded.tag}</excludedGroups>
             <!-- A test that hangs fails the build instead of holding it. -->
             <forkedProcessTimeoutInSeconds>1800</forkedProcessTimeoutInSeconds>
             <!-- Defaults: the same name with -D on mvn's command line wins, e.g. -Djqwik.tries.default=50. -->
@@ -216,7 +219,10 @@
       <!-- At small counts the optimising compiler takes more processor time than it saves. -->
       <id>quick-tier</id>
       <activation><property><name>leasehold.tier</name><value>!long</value></property></activation>
-      <properties><test.jit.level>1</test.jit.level></properties>
+      <properties>
+        <test.jit.level>1</test.jit.level>
+        <test.excluded.tag>long</test.excluded.tag>
+      </properties>
     </profile>
     <profile>
       <!-- What bin/test needs to run tests by `java` in the guest: target/rdma-classpath of each module with tests. -->

@@ -14,10 +14,8 @@
   <description>Memory node, sessions, leases, allocator, cluster clock, recovery</description>
 
   <properties>
-    <!-- Most tests wait for deadlines; three JVMs keep two cores busy. -->
-    <forkCount>3</forkCount>
-    <!-- Tests count the allocations of optimised code. -->
-    <test.jit.level>4</test.jit.level>
+    <!-- Most tests wait for deadlines; two JVMs wait for half as long. -->
+    <forkCount>2</forkCount>
   </properties>
 
   <dependencies>
@@ -80,4 +78,31 @@
       <scope>test</scope>
     </dependency>
   </dependencies>
+
+  <build>
+    <plugins>
+      <plugin>
+        <artifactId>maven-surefire-plugin</artifactId>
+        <configuration>
+          <!-- A class that -Dtest names runs in only one of the two executions. -->
+          <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
+        </configuration>
+        <executions>
+          <execution>
+            <id>default-test</id>
+            <configuration><excludedGroups>${test.excluded.tag} | optimised</excludedGroups></configuration>
+          </execution>
+          <execution>
+            <!-- These tests count the allocations of optimised code. -->
+            <id>optimised</id>
+            <goals><goal>test</goal></goals>
+            <configuration>
+              <groups>optimised</groups>
+              <argLine>@{argLine} -Xmx2g --enable-native-access=ALL-UNNAMED -XX:TieredStopAtLevel=4</argLine>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
+  </build>
 </project>

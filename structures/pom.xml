@@ -14,8 +14,8 @@
   <description>RemoteHashMap, RemoteQueue, codecs, near cache</description>
 
   <properties>
-    <!-- Many tests wait, for leases to end or for other processes; three JVMs keep two cores busy. -->
-    <forkCount>3</forkCount>
+    <!-- Many tests wait, for leases to end or for other processes; two JVMs wait for half as long. -->
+    <forkCount>2</forkCount>
   </properties>
 
   <dependencies>

@@ -5,11 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.leasehold.testsupport.Tier;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 final class ProtectionCommandTest {
     @Test
+    @Tag("long")
     void allSubjectsAreMeasured(@TempDir Path directory) throws Exception {
         assertThat(Bench.commandLine().execute("protection", "--turn", Tier.of("10", "40"), "--rounds", "1", "--warm-up", "0",
                 "--entries", Tier.of("200", "1000"), "--values", "64", "--mixes", "A,D", "--distributions", "UNIFORM", "--modes", "WINDOW",

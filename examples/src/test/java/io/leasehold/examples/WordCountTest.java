@@ -24,6 +24,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -51,6 +52,7 @@ final class WordCountTest {
     }
 
     @Test
+    @Tag("long")
     void totalsAreRight_fewLines() throws Exception {
         Path text = directory.resolve("text");
         Files.writeString(text,
@@ -61,6 +63,7 @@ final class WordCountTest {
     }
 
     @Test
+    @Tag("long")
     void totalsAreRight_nodeOfSomebodyElse() throws Exception {
         Path text = directory.resolve("text");
         Files.writeString(text, "To be, or not to be");
@@ -86,6 +89,7 @@ final class WordCountTest {
 
     /// Two hosts, on one.
     @Test
+    @Tag("long")
     void totalsAreRightOnBoth_twoHosts() throws Exception {
         String text = beginningOfBook(BOOK_LINES);
         NodeOptions options = NodeOptions.ofMemory(256 << 20);
@@ -152,6 +156,7 @@ final class WordCountTest {
     }
 
     @Test
+    @Tag("long")
     void totalsAreRight_consumerKilledFromOutside() throws Exception {
         Process demo = start(beginningOfBook(FEWER_LINES));
         await(demo, "consumer 1").destroyForcibly();
@@ -160,6 +165,7 @@ final class WordCountTest {
     }
 
     @Test
+    @Tag("long")
     void totalsAreRight_consumerStandsStill() throws Exception {
         Process demo = start(Files.writeString(directory.resolve("text"), "To be, or not to be").toString());
         ProcessHandle consumer = await(demo, "consumer 1");

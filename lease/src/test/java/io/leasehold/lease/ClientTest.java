@@ -41,11 +41,13 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /// The client's side of the protocol against a node that does what each test says.
 @Timeout(60)
+@Tag("optimised")
 class ClientTest {
     private static final RemoteAddress START = new RemoteAddress(0, 0);
     private static final Duration PATIENCE = Duration.ofSeconds(20);

@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -164,6 +165,7 @@ final class ClusterProcessesTest {
     }
 
     @Test
+    @Tag("long")
     void aClientThatIsKilledLeavesWhatHasAName() throws Exception {
         Process client = java(ClusterClient.class, conf.toString(), id, Integer.toString(NODES));
         clients.add(client);

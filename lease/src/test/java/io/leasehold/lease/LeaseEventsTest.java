@@ -16,12 +16,14 @@ import java.util.List;
 import jdk.jfr.Recording;
 import jdk.jfr.consumer.RecordedEvent;
 import jdk.jfr.consumer.RecordingFile;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// What leases tell the flight recorder, at a real node.
 @Timeout(120)
+@Tag("optimised")
 final class LeaseEventsTest {
     private static final Duration LONG = Duration.ofSeconds(30);
 

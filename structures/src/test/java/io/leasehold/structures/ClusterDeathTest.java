@@ -29,6 +29,7 @@ import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -177,6 +178,7 @@ final class ClusterDeathTest {
     }
 
     @Test
+    @Tag("long")
     void whoseRootIsLostIsMadeAnewByWhoeverOpensIt() throws Exception {
         int root;
         try (Session session = session(); RemoteHashMap<Long, String> map = mapWithoutRetries(session)) {
@@ -200,6 +202,7 @@ final class ClusterDeathTest {
     }
 
     @Test
+    @Tag("long")
     void aQueueFailsWhereItsSegmentIsLost_andCanBeMadeAnew() throws Exception {
         QueueOptions options = QueueOptions.unbounded().withSlotsPerSegment(32).withTimeout(NEVER);
         try (Session session = session(); RemoteQueue<Long> producer = RemoteQueue.open(session, "q", Codec.LONG, options);

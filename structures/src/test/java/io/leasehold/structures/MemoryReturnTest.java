@@ -16,6 +16,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -127,6 +128,7 @@ final class MemoryReturnTest {
     }
 
     @Test
+    @Tag("long")
     void overwritesOfChangingSizesFitBesideLiveDataOf70Percent() {
         try (Deployment deployment = small(1, Link.SHARED_MEMORY); var map = map(deployment.connect(Deployment.WRITER), "map")) {
             // The values have 8,320 bytes on average.
@@ -161,6 +163,7 @@ final class MemoryReturnTest {
     }
 
     @Test
+    @Tag("long")
     void aFullNodeAllowsReadsAndRemovals_andReusesWhatWasRemoved() {
         try (Deployment deployment = small(1, Link.TCP); var map = map(deployment.connect(Deployment.WRITER), "map");
                 var other = map(deployment.connect(Deployment.WRITER), "map")) {

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -31,6 +32,7 @@ final class HashTableTest {
     }
 
     @Test
+    @Tag("long")
     void contentsAreWhatTheyMustBe() throws Exception {
         Process run = start("--processes", "3", "--threads", "4", "--operations", Tier.of("100", "1000"), "--keys", "100");
         assertThat(output(run)).contains(Tier.of("1,200", "12,000") + " operations of 3 processes with 4 threads each")

@@ -33,6 +33,7 @@ import net.spy.memcached.MemcachedClient;
 import net.spy.memcached.transcoders.SerializingTranscoder;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -149,6 +150,7 @@ final class KvsClientsTest {
     }
 
     @Test
+    @Tag("long")
     void itemsLieInTheMemoryOfTheNodesThatRegister() throws Exception {
         try (Memcached board = Memcached.start()) {
             Path conf = Files.writeString(directory.resolve("memcached.conf"), board.host() + "\n" + board.port() + "\n");
@@ -182,6 +184,7 @@ final class KvsClientsTest {
 
     /// libmemcached's load generator, which checks each value that it reads.
     @Test
+    @Tag("long")
     void memaslap() throws Exception {
         int sets = Tier.of(200, 2_000);
         String output = output(program("memcaslap", "memaslap"), "-s", "127.0.0.1:" + port, "-T", "1", "-c", "8",

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import io.leasehold.testsupport.Tier;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -40,6 +41,7 @@ final class TortureTest {
 
     /// The others of [Fault] are noticed as well; `bin/leasehold torture --fault` shows it.
     @Test
+    @Tag("long")
     void anAcknowledgementThatComesTooEarlyIsNoticed() throws Exception {
         // The run ends with the first bout that exposes the fault. A job that the fault lost costs the whole redelivery timeout.
         Duration redeliveryTimeout = Tier.of(Tools.VISIBILITY.multipliedBy(2), Duration.ofSeconds(20));

@@ -75,8 +75,10 @@ final class MemoryWaits {
     boolean lacks(Request request) {
         long bytes = desk.bytesWanted(request);
         NodeHeap heap = heapOf(request);
-        return bytes > 0 && (heap != null && request instanceof AllocateExtent extent ? heap.lacks(extent.kind(), bytes)
-                : NodeMemory.roundUp(bytes) > memory.longestFreeBytes());
+        if (heap != null && request instanceof AllocateExtent extent) {
+            return bytes > 0 && heap.lacks(extent.kind(), bytes);
+        }
+        return bytes > 0 && NodeMemory.roundUp(bytes) > memory.longestFreeBytes();
     }
 
     /// Whether memory is about to become free: in `heap` by leases that end, or in the node by chunks that heaps give back.

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Giving memory back when the node cannot be asked, or refuses.
@@ -97,6 +98,7 @@ final class RetirementsTest {
     }
 
     @Test
+    @Tag("long")
     void whoeverIsFarAheadWaitsForTheNode() {
         answer = new CompletableFuture<>();
         CompletableFuture<Void> late = answer;
