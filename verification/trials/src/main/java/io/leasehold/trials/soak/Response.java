@@ -2,6 +2,7 @@ package io.leasehold.trials.soak;
 
 import com.google.common.base.Throwables;
 import io.leasehold.lease.CapacityException;
+import io.leasehold.lease.LeaseConflictException;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NodeRestartedException;
 import io.leasehold.lease.NodeUnavailableException;
@@ -17,6 +18,8 @@ record Response(Outcome outcome, String text) {
         ACKNOWLEDGED,
         /// The node was unreachable until the timeout, and the operation had no effect.
         UNAVAILABLE,
+        /// A pause or an outage took its leases and outlasted its timeout, and it had no effect.
+        TIMED_OUT,
         /// The node was full, and the operation had no effect.
         FULL,
         /// The session or the process ended while the operation was in flight, so it may have happened.
@@ -25,7 +28,7 @@ record Response(Outcome outcome, String text) {
         FAILED;
 
         boolean hadNoEffect() {
-            return this == UNAVAILABLE || this == FULL;
+            return this == UNAVAILABLE || this == TIMED_OUT || this == FULL;
         }
     }
 
@@ -41,6 +44,7 @@ record Response(Outcome outcome, String text) {
             case OutcomeUnknownException _ -> Outcome.UNKNOWN;
             case NodeRestartedException _ -> Outcome.FAILED;
             case NodeUnavailableException e when hadNoEffect && e.isRetryable() -> Outcome.UNAVAILABLE;
+            case LeaseConflictException e when hadNoEffect && e.getCause() != null -> Outcome.TIMED_OUT;
             case CapacityException _ when hadNoEffect -> Outcome.FULL;
             default -> Outcome.FAILED;
         };

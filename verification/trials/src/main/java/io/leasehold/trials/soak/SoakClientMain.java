@@ -2,6 +2,7 @@ package io.leasehold.trials.soak;
 
 import com.google.common.base.Splitter;
 import io.leasehold.lease.CapacityException;
+import io.leasehold.lease.LeaseConflictException;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.Session;
@@ -73,7 +74,7 @@ final class SoakClientMain {
             try {
                 client = client != null ? client : Leasehold.builder().nodes(node).options(options).connect();
                 return new SoakClientMain(client, losesWrites);
-            } catch (NodeUnavailableException | OutcomeUnknownException | CapacityException _) {
+            } catch (NodeUnavailableException | OutcomeUnknownException | CapacityException | LeaseConflictException _) {
                 Thread.sleep(CONNECT_PAUSE);
             }
         }

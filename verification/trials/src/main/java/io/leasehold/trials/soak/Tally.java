@@ -94,13 +94,15 @@ final class Tally {
                 operations acknowledged      %,d
                   outcome unknown            %,d
                   node unavailable, full     %,d, %,d
+                  timed out                  %,d
                 short-lived structures       %,d
                 long-lived handles           opened once in each of %d processes; they outlived %d sessions
                 used memory                  %s
                 %s""", kills(), outages(), beyondSessionTerm, disturbances(Disturbance.Kind.PAUSE_CLIENT),
                 disturbances(Disturbance.Kind.PAUSE_NODE), disturbances(Disturbance.Kind.CUT), disturbances(Disturbance.Kind.HOLD),
                 operations(Response.Outcome.ACKNOWLEDGED), operations(Response.Outcome.UNKNOWN), operations(Response.Outcome.UNAVAILABLE),
-                operations(Response.Outcome.FULL), structures, processes, sessionsOutlived, memory,
+                operations(Response.Outcome.FULL), operations(Response.Outcome.TIMED_OUT),
+                structures, processes, sessionsOutlived, memory,
                 findings.isEmpty() ? "passed" : "FAILED: " + String.join("\n", findings));
     }
 }
