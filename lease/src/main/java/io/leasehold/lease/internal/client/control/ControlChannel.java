@@ -49,6 +49,7 @@ public final class ControlChannel {
     private @Nullable ControlLine line;
     /// A line that broke and has to be closed.
     private @Nullable ControlLine retired;
+    private @Nullable ControlCall farewell;
     private boolean ready;
     private boolean closed;
 
@@ -163,6 +164,7 @@ public final class ControlChannel {
             if (now == null || !ready) {
                 return;
             }
+            farewell = call;
             places.add(call);
             fill(now);
         } finally {
@@ -413,6 +415,10 @@ public final class ControlChannel {
         if (hello != null) {
             hello.end(NodeUnavailableException.of(
                     state.node() + ": the connection broke while the session was introduced: " + cause, null), callbacks);
+        }
+        if (farewell != null) {
+            // A closed session does not reconnect, so no response can come.
+            farewell.end(NodeUnavailableException.of(state.node() + ": the connection broke: " + cause, null), callbacks);
         }
         if (ready) {
             ready = false;
