@@ -134,13 +134,11 @@
           <version>3.16.0</version>
           <configuration>
             <release>${maven.compiler.release}</release>
-            <!-- In a process of its own: the same javac, whichever JDK runs Maven. -->
-            <fork>true</fork>
             <!-- requires-automatic: spymemcached has no module descriptor. -->
             <compilerArgs>
               <arg>-Xlint:all,-processing,-requires-automatic</arg>
               <arg>-Werror</arg>
-              <!-- Each javac lives for seconds, too short to gain from the optimising compiler. -->
+              <!-- A Maven on another JDK forks a javac that lives for seconds, too short to gain from the optimising compiler. -->
               <arg>-J-XX:TieredStopAtLevel=1</arg>
               <arg>-J-XX:+UseSerialGC</arg>
             </compilerArgs>
@@ -198,7 +196,6 @@
 
     <plugins>
       <plugin><artifactId>maven-enforcer-plugin</artifactId></plugin>
-      <plugin><artifactId>maven-toolchains-plugin</artifactId></plugin>
       <plugin>
         <!-- LintTest compiles the new files of each module with this class path. -->
         <artifactId>maven-dependency-plugin</artifactId>
@@ -215,6 +212,11 @@
   </build>
 
   <profiles>
+    <profile>
+      <id>maven-on-another-jdk</id>
+      <activation><jdk>!25</jdk></activation>
+      <build><plugins><plugin><artifactId>maven-toolchains-plugin</artifactId></plugin></plugins></build>
+    </profile>
     <profile>
       <!-- At small counts the optimising compiler takes more processor time than it saves. -->
       <id>quick-tier</id>

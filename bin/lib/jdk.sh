@@ -30,15 +30,13 @@ MESSAGE
   return 1
 }
 
-# prepare_maven JDK: checks that mvn is there and lets its toolchain plugin see that JDK.
+# prepare_maven JDK: checks that mvn is there and has it run on that JDK, so that one warm javac compiles all modules.
 prepare_maven() {
   if ! command -v mvn >/dev/null; then
     echo "Leasehold is built by Maven 3.8.7 or newer, and there is no mvn on PATH: install the package 'maven'." >&2
     return 1
   fi
-  export JAVA25_HOME=$1
-  # mvn itself runs on any JDK from 17 on; without another one it gets ours.
-  if [[ -z "${JAVA_HOME:-}" ]] && ! command -v java >/dev/null; then
-    export JAVA_HOME=$1
-  fi
+  export JAVA25_HOME=$1 JAVA_HOME=$1
+  # Maven's own libraries use Unsafe, and JDK 25 would warn of that in each run.
+  export MAVEN_OPTS="--sun-misc-unsafe-memory-access=allow ${MAVEN_OPTS:-}"
 }

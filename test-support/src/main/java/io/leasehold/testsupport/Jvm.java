@@ -66,6 +66,10 @@ public final class Jvm {
     public List<String> command() {
         List<String> command = new ArrayList<>(List.of(tool("java"), "--enable-native-access=ALL-UNNAMED",
                 "-D" + Tier.PROPERTY + "=" + Tier.NAME));
+        if (Tier.isQuick()) {
+            // At small counts the optimising compiler takes more processor time than it saves.
+            command.add("-XX:TieredStopAtLevel=1");
+        }
         command.addAll(options);
         command.addAll(List.of("-cp", classPath, mainClass));
         command.addAll(arguments);
