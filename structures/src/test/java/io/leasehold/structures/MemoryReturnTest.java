@@ -101,19 +101,11 @@ final class MemoryReturnTest {
     @MethodSource(SHAPES)
     void whatDeadWritersHeldIsReclaimed(int nodes, Link link) {
         try (Deployment deployment = new Deployment(nodes, link)) {
-            for (int i = 0; i < 4; i++) {
-                // The session ends under its open handles, as when the process is killed.
-                try (Session dying = deployment.connect(Deployment.WRITER)) {
-                    var map = map(dying, "map");
-                    var queue = RemoteQueue.open(dying, "queue", Codec.BYTES);
-                    for (int write = 0; write < 400; write++) {
-                        map.set(write % 16, value(write % 16));
-                        queue.add(value(write));
-                        queue.remove();
-                    }
-                }
-            }
-            assertThat(deployment.heapBytes()).isGreaterThan(2 * MIB);
+            // A writer that outlives another by a heartbeat may sweep for it.
+            Await.until(LONG, "garbage of dead writers", () -> {
+                writeAndDie(deployment);
+                return deployment.heapBytes() > 2 * MIB;
+            });
             Session heir = deployment.connect(Deployment.WRITER);
             try (var map = map(heir, "map"); var queue = RemoteQueue.open(heir, "queue", Codec.BYTES)) {
                 queue.add(value(7));
@@ -125,6 +117,19 @@ final class MemoryReturnTest {
                 assertThat(queue.poll()).isEqualTo(value(7));
             }
         }
+    }
+
+    /// Four sessions end together under their open handles, as when their process is killed.
+    private static void writeAndDie(Deployment deployment) {
+        List<Session> dying = Stream.generate(() -> deployment.connect(Deployment.WRITER)).limit(4).toList();
+        var maps = dying.stream().map(session -> map(session, "map")).toList();
+        var queues = dying.stream().map(session -> RemoteQueue.open(session, "queue", Codec.BYTES)).toList();
+        for (int write = 0; write < 1_600; write++) {
+            maps.get(write % 4).set(write % 16, value(write % 16));
+            queues.get(write % 4).add(value(write));
+            queues.get(write % 4).remove();
+        }
+        dying.forEach(Session::close);
     }
 
     @Test
