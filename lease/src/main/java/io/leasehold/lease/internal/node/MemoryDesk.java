@@ -433,6 +433,7 @@ public final class MemoryDesk {
         if (heap == null) {
             throw outOfMemory(request.rootBytes(), 0);
         }
+        heap.users().setCreator(session.id);
         heaps.put(heap.id(), heap);
         heapsByName.put(heap.name(), heap);
         return new Heap(heap.id(), heap.root().offset(), heap.root().lengthBytes(), true);

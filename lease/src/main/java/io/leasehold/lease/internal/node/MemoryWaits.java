@@ -3,10 +3,11 @@ package io.leasehold.lease.internal.node;
 import io.leasehold.lease.HeapKind;
 import io.leasehold.lease.internal.node.grant.NodeSession;
 import io.leasehold.lease.internal.node.grant.Permissions;
+import io.leasehold.lease.internal.node.memory.Allocation;
 import io.leasehold.lease.internal.node.memory.NodeHeap;
 import io.leasehold.lease.internal.node.memory.NodeMemory;
+import io.leasehold.lease.internal.protocol.ControlMessage.Acquire;
 import io.leasehold.lease.internal.protocol.ControlMessage.AllocateExtent;
-import io.leasehold.lease.internal.protocol.ControlMessage.OpenHeap;
 import io.leasehold.lease.internal.protocol.ControlMessage.Request;
 import java.lang.System.Logger.Level;
 import java.util.Collection;
@@ -24,8 +25,8 @@ final class MemoryWaits {
     private static final int NEEDED_PART = 32;
     /// How long a request waits for leases to end. Structures have terms of a second, and extend them at half-time.
     private static final long EXPIRY_NANOS = TimeUnit.MILLISECONDS.toNanos(2500);
-    /// The root of a map whose directory can move is shorter than this, and that of a released client's larger map is longer.
-    private static final long SHORT_ROOT_BYTES_MAX = 16 << 10;
+    /// The lengths of the root of a map whose directory can move, at a single node and in a cluster.
+    private static final Set<Long> SHORT_ROOT_BYTES = Set.of(9_536L, 17_728L);
 
     private static final System.Logger LOG = System.getLogger(MemoryWaits.class.getName());
 
@@ -101,17 +102,15 @@ final class MemoryWaits {
     Horizon horizon(Request request) {
         NodeHeap heap = heapOf(request);
         return new Horizon(memory.scrubHorizon(), heap == null ? 0 : heap.reclaimHorizon(), clock.getAsLong() + EXPIRY_NANOS,
-                expectsMore(heap) || meetsUnfinishedRoot(request));
+                expectsMore(heap));
     }
 
-    /// Whether a released client opens a map that a newer one is still creating, with a shorter root. It would try to create the map
-    /// itself in that root, and fail. A map's first word is written last.
-    private boolean meetsUnfinishedRoot(Request request) {
-        if (!(request instanceof OpenHeap open) || open.rootBytes() <= SHORT_ROOT_BYTES_MAX) {
-            return false;
-        }
-        NodeHeap heap = desk.findHeap(open.name());
-        return heap != null && heap.root().lengthBytes() <= SHORT_ROOT_BYTES_MAX && memory.firstWord(heap.root()) == 0;
+    /// Whether a released client leases the short root of a map that another one is still creating. It would try to create the map itself
+    /// in that root, and fail. A map's first word is written last.
+    boolean meetsUnfinishedRoot(NodeSession session, Acquire acquire) {
+        Allocation root = acquire.wholeChunk() ? memory.at(acquire.offset()) : null;
+        return root != null && root.use() instanceof Allocation.Use.HeapRoot(NodeHeap heap) && SHORT_ROOT_BYTES.contains(root.lengthBytes())
+                && !heap.users().isCreator(session.id) && memory.firstWord(root) == 0;
     }
 
     private @Nullable NodeHeap heapOf(Request request) {
@@ -132,7 +131,7 @@ final class MemoryWaits {
     /// [MemoryDesk#tidy]; or held up by leases that are about to end.
     boolean mustWait(Request request) {
         if (!lacks(request)) {
-            return meetsUnfinishedRoot(request);
+            return false;
         }
         NodeHeap heap = heapOf(request);
         return memory.mustWaitFor(desk.bytesWanted(request)) || desk.hasReclaimable() || expectsMore(heap);

@@ -170,6 +170,7 @@ public final class NodeControl implements ControlLoop.Turns {
         boolean untidy = memory.tidy();
         tidyNanos = untidy ? clock.getAsLong() + TIDY_PAUSE_NANOS : Long.MAX_VALUE;
         boolean isUrgent = requests.retry();
+        commit.run();
         connections.flush();
         return more || untidy && isUrgent;
     }

@@ -141,6 +141,8 @@ final class RequestDesk {
     private void serveNew(NodeSession session, long requestId, Request request) {
         switch (request) {
             case Activate activate -> sessions.activate(session, requestId, activate);
+            case Acquire acquire when memory.waits().meetsUnfinishedRoot(session, acquire) ->
+                waiting.add(new Waiting(session, requestId, request, memory.waits().horizon(request)));
             case Acquire acquire -> acquire(session, requestId, OptionalLong.empty(), acquire, List.of());
             case AcquireAll(Acquire first, List<Range> others) -> acquire(session, requestId, OptionalLong.empty(), first, others);
             case AcquireIn in -> acquire(session, requestId, OptionalLong.of(in.allocation()), in.first(), in.others());
@@ -181,6 +183,14 @@ final class RequestDesk {
         for (int i = Math.min(waiting.size(), RETRIES_A_TURN); i > 0; i--) {
             Waiting next = waiting.removeFirst();
             if (next.session.ended) {
+                continue;
+            }
+            if (next.request instanceof Acquire acquire) {
+                if (clock.getAsLong() - next.until.expiryNanos() < 0 && memory.waits().meetsUnfinishedRoot(next.session, acquire)) {
+                    waiting.addLast(next);
+                } else {
+                    acquire(next.session, next.requestId, OptionalLong.empty(), acquire, List.of());
+                }
                 continue;
             }
             memory.waits().makeRoom(next.session, next.request);

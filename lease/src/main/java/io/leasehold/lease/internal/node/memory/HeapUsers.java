@@ -4,6 +4,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.TreeSet;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /// Who changes a heap, and whether one of them may have left garbage. Only the control thread uses it.
 ///
@@ -14,6 +15,7 @@ public final class HeapUsers {
     private final TreeSet<Long> writers = new TreeSet<>();
     /// Whether each has allocated or retired.
     private final Map<UUID, Boolean> unregistered = new HashMap<>();
+    private @Nullable UUID creator;
     private long lastSerial;
     private long recalledSerial;
     private boolean hasGarbage;
@@ -72,5 +74,14 @@ public final class HeapUsers {
 
     public void setGarbage(boolean mayHaveGarbage) {
         hasGarbage = mayHaveGarbage;
+    }
+
+    public void setCreator(UUID session) {
+        creator = session;
+    }
+
+    /// Whether `session` has created the heap.
+    public boolean isCreator(UUID session) {
+        return session.equals(creator);
     }
 }
