@@ -194,6 +194,20 @@ class RemoteHashMapDoubtTest {
         assertThat(other.get("key")).isEqualTo(operation.left.get("key"));
     }
 
+    /// The doorbell that holds the decision fails at the step behind it, which says of itself that it had no effect.
+    @ParameterizedTest
+    @MethodSource("counted")
+    void whatHasTakenEffectHasAResult_thoughItsDoorbellFails(Case operation) {
+        begin(operation);
+        MapWorld.before(simulated, "FAA"::equals, () -> {
+            throw Failures.noCapacity();
+        });
+
+        assertThat(operation.operation.apply(map)).isEqualTo(operation.result);
+
+        assertThat(other.get("key")).isEqualTo(operation.left.get("key"));
+    }
+
     static Stream<Case> counted() {
         return CASES.stream().filter(each -> each.present == each.left.isEmpty());
     }

@@ -455,8 +455,10 @@ public final class MapDriver<K, V> {
                 return startOver(null, e);
             } catch (OutcomeUnknownException e) {
                 return startOver(e, e);
-            } catch (NodeUnavailableException e) {
-                if (hasLookedAgain || !context.memory().isSpread()) {
+            } catch (LeaseException | IllegalStateException e) {
+                if (!(e instanceof NodeUnavailableException) || hasLookedAgain || !context.memory().isSpread()) {
+                    // The failure speaks of one step, and a decision before it has taken effect all the same.
+                    takeExecuted(null);
                     throw e;
                 }
                 // What this client remembers may lead to a node that the operations do not need any more.
@@ -527,14 +529,22 @@ public final class MapDriver<K, V> {
             }
         }
 
-        private boolean startOver(@Nullable OutcomeUnknownException unknown, RuntimeException cause) {
-            boolean more = false;
-            for (int i = 0; i < count; i++) {
+        /// Takes note of the steps that were executed before the doorbell broke off.
+        private void takeExecuted(@Nullable OutcomeUnknownException unknown) {
+            for (int i = 0; i < count && executes; i++) {
                 MapOperation<K, V> operation = operations.get(i);
-                if (executes && operation.isPosted()) {
+                if (operation.isPosted()) {
                     access().relyFrom(operation.since());
                     operation.interrupted(access(), unknown);
                 }
+            }
+        }
+
+        private boolean startOver(@Nullable OutcomeUnknownException unknown, RuntimeException cause) {
+            takeExecuted(unknown);
+            boolean more = false;
+            for (int i = 0; i < count; i++) {
+                MapOperation<K, V> operation = operations.get(i);
                 if (operation.next() != MapStep.DONE) {
                     operation.restart();
                     more = true;
