@@ -23,6 +23,7 @@
     <netty.version>4.1.124.Final</netty.version>
     <picocli.version>4.7.7</picocli.version>
     <xchart.version>3.8.8</xchart.version>
+    <ycsb.version>0.17.0</ycsb.version>
     <!-- The tests often wait for child processes and their timeouts. -->
     <forkCount>2</forkCount>
   </properties>
@@ -89,6 +90,15 @@
       <version>${xchart.version}</version>
       <exclusions>
         <exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion>
+      </exclusions>
+    </dependency>
+    <!-- The standard client for key-value workloads, with its own check of data integrity. It uses the HdrHistogram above. -->
+    <dependency>
+      <groupId>site.ycsb</groupId>
+      <artifactId>core</artifactId>
+      <version>${ycsb.version}</version>
+      <exclusions>
+        <exclusion><groupId>org.hdrhistogram</groupId><artifactId>HdrHistogram</artifactId></exclusion>
       </exclusions>
     </dependency>
     <!-- Peer: Redis through Jedis. -->

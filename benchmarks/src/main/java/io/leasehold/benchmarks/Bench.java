@@ -1,5 +1,6 @@
 package io.leasehold.benchmarks;
 
+import io.leasehold.benchmarks.command.EverydayCommand;
 import io.leasehold.benchmarks.command.FootprintCommand;
 import io.leasehold.benchmarks.command.PeersCommand;
 import io.leasehold.benchmarks.command.PiecesCommand;
@@ -7,6 +8,7 @@ import io.leasehold.benchmarks.command.ProtectionCommand;
 import io.leasehold.benchmarks.command.RecoveryCommand;
 import io.leasehold.benchmarks.command.ScalingCommand;
 import io.leasehold.benchmarks.command.StructuresCommand;
+import io.leasehold.benchmarks.command.YcsbCommand;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -14,7 +16,7 @@ import picocli.CommandLine.Command;
 /// The program `bin/leasehold bench`.
 @Command(name = "bin/leasehold bench", mixinStandardHelpOptions = true,
         subcommands = {StructuresCommand.class, PeersCommand.class, ProtectionCommand.class, RecoveryCommand.class, ScalingCommand.class,
-                FootprintCommand.class, PiecesCommand.class},
+                FootprintCommand.class, EverydayCommand.class, YcsbCommand.class, PiecesCommand.class},
         description = "Measures Leasehold. The software fabric's figures say nothing about RDMA hardware, and only ratios within one run "
                 + "mean something.",
         exitCodeListHeading = "Exit status:%n",

@@ -4,27 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.leasehold.benchmarks.subject.Peer;
-import io.leasehold.testsupport.Jvm;
-import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 final class FootprintCommandTest {
-    private static String run(String... arguments) throws Exception {
-        Process bench = Jvm.of(Bench.class).shortLived().arguments("footprint").arguments(arguments).start();
-        try {
-            String output = new String(bench.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-            assertThat(bench.waitFor()).as(output).isZero();
-            return output;
-        } finally {
-            bench.destroyForcibly();
-        }
-    }
-
     @Test
     void overwritesIdleConsumersAndGrowthAreMeasured() throws Exception {
-        assertThat(run("--figures", "overwrites,idle", "--node-mib", "8", "--turnovers", "1", "--idle-seconds", "1", "--wake-ups", "3",
-                "--grow", "300"))
+        assertThat(BenchProcess.run("footprint", "--figures", "overwrites,idle", "--node-mib", "8", "--turnovers", "1",
+                "--idle-seconds", "1", "--wake-ups", "3", "--grow", "300"))
                 .containsPattern("overwrites: [1-9][0-9.]+ % of 8 MiB live")
                 .containsPattern("idle: [0-9.]+ % of a core .* median wake-up [1-9]")
                 .containsPattern("growth: all 300 entries .* take [1-9]");
@@ -34,7 +21,7 @@ final class FootprintCommandTest {
     void entriesAreComparedWithRedis() throws Exception {
         Optional<String> obstacle = Peer.REDIS_JEDIS.obstacle();
         assumeTrue(obstacle.isEmpty(), obstacle::get);
-        assertThat(run("--figures", "entries", "--entries", "500"))
+        assertThat(BenchProcess.run("footprint", "--figures", "entries", "--entries", "500"))
                 .containsPattern("500 entries take [1-9][0-9.]+ B each, [0-9.]+ times the [1-9][0-9.]+ B in Redis");
     }
 

@@ -525,6 +525,15 @@ public final class Session implements AutoCloseable {
         return nodes.only("counts").counts();
     }
 
+    /// How many round trips this session has begun: doorbells of one-sided operations, and batches of control requests. It does not ask
+    /// the node.
+    ///
+    /// @throws IllegalStateException if the session is of a cluster: see [#on]
+    public long roundTrips() {
+        SessionCore core = nodes.only("roundTrips");
+        return core.path().doorbells() + core.control().exchanges();
+    }
+
     private static NodeReport report(SessionCore core) {
         return core.call("report", new Report(), Reported.class).report();
     }

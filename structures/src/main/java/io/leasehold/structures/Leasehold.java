@@ -15,7 +15,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// A client of a memory node or a cluster, which opens maps and queues by name and reconnects by itself. Thread-safe.
+/// A client of a memory node or a cluster, which opens maps, queues and counters by name and reconnects by itself. Thread-safe.
 ///
 /// ```java
 /// try (Leasehold client = Leasehold.connect("db1:7471")) {
@@ -32,6 +32,7 @@ public final class Leasehold implements AutoCloseable {
     /// Weak keys compare by reference, which a map's own `equals` does not, and let go of handles that the program has dropped.
     private final Set<RemoteHashMap<?, ?>> maps = Collections.newSetFromMap(new MapMaker().weakKeys().makeMap());
     private final Set<RemoteQueue<?>> queues = Collections.newSetFromMap(new MapMaker().weakKeys().makeMap());
+    private final Set<RemoteAtomicLong> counters = Collections.newSetFromMap(new MapMaker().weakKeys().makeMap());
     private final AtomicBoolean isClosed = new AtomicBoolean();
 
     private Leasehold(Session session, Runnable closeRest) {
@@ -66,6 +67,11 @@ public final class Leasehold implements AutoCloseable {
         return new QueueBuilder<>(this, name, codec);
     }
 
+    /// Begins to open the [RemoteAtomicLong] `name`.
+    public CounterBuilder counter(String name) {
+        return new CounterBuilder(this, name);
+    }
+
     /// See [RemoteHashMap#destroy].
     public void destroyMap(String name) {
         RemoteHashMap.destroy(session, name);
@@ -74,6 +80,11 @@ public final class Leasehold implements AutoCloseable {
     /// See [RemoteQueue#destroy].
     public void destroyQueue(String name) {
         RemoteQueue.destroy(session, name);
+    }
+
+    /// See [RemoteAtomicLong#destroy].
+    public void destroyCounter(String name) {
+        RemoteAtomicLong.destroy(session, name);
     }
 
     /// The session that the client connected, for raw leases and reports. It may have ended since: see [Session#successor].
@@ -91,6 +102,11 @@ public final class Leasehold implements AutoCloseable {
         return queue;
     }
 
+    RemoteAtomicLong own(RemoteAtomicLong counter) {
+        counters.add(counter);
+        return counter;
+    }
+
     /// Closes the handles that are still open, the session, and an embedded node. Closing twice is harmless.
     @Override
     public void close() {
@@ -98,6 +114,7 @@ public final class Leasehold implements AutoCloseable {
             try {
                 queues.forEach(RemoteQueue::close);
                 maps.forEach(RemoteHashMap::close);
+                counters.forEach(RemoteAtomicLong::close);
             } finally {
                 session.close();
                 closeRest.run();

@@ -13,7 +13,7 @@ import java.time.Duration;
 /// @param groupsPerSubtable groups of 21 slots in each subtable, 2 to 4096; a split copies one subtable
 /// @param maxDepth the map has at most 2^maxDepth subtables, 0 to 20; beyond 1,024 their directory takes 8 bytes for each of these
 /// @param locationCacheEntries entries whose place this handle remembers, so that reading them takes one round trip, 0 to 2^24;
-///        about 56 bytes each
+///        the cache grows to that number, at about 64 bytes each, as far as the Java heap has room
 /// @param timeout how long an operation may take, waits for splits and ended leases included
 /// @param timeToLive how long an entry lives that is written without saying so: 1 ms to [#TIME_TO_LIVE_MAX], or zero for ever
 /// @param janitorPause the least time between two rounds of removing what has expired, of all handles together: 1 ms to a day, or
@@ -51,10 +51,10 @@ public record MapOptions(Protection protection, int groupsPerSubtable, int maxDe
         }
     }
 
-    /// [Protection#STRUCTURE], 64 groups (1344 slots, 12 KiB) a subtable, 65,536 subtables, 65,536 remembered places, 10 s; entries
+    /// [Protection#STRUCTURE], 64 groups (1344 slots, 12 KiB) a subtable, 65,536 subtables, 524,288 remembered places, 10 s; entries
     /// live for ever unless a call says otherwise, and then a janitor makes a round each second.
     public static MapOptions defaults() {
-        return new MapOptions(Protection.STRUCTURE, 64, 16, 1 << 16, Duration.ofSeconds(10), Duration.ZERO,
+        return new MapOptions(Protection.STRUCTURE, 64, 16, 1 << 19, Duration.ofSeconds(10), Duration.ZERO,
                 Duration.ofSeconds(1), NearCache.none());
     }
 

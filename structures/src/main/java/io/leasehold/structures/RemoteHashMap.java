@@ -6,6 +6,7 @@ import io.leasehold.structures.internal.async.AsyncWorkers;
 import io.leasehold.structures.internal.handle.Calls;
 import io.leasehold.structures.internal.handle.Handle;
 import io.leasehold.structures.internal.map.Change;
+import io.leasehold.structures.internal.map.HotKeys;
 import io.leasehold.structures.internal.map.JanitorTimer;
 import io.leasehold.structures.internal.map.MapDriver;
 import io.leasehold.structures.internal.map.MapEngine;
@@ -27,7 +28,6 @@ import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.ObjIntConsumer;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// A hash map in the memory of a node, or of those of a cluster, shared by all processes that open it by its name, and reached with
@@ -94,6 +94,7 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, AutoClose
     private final Codec<V> values;
     private final long lifeNanos;
     private final StoredEntries<K, V> stored;
+    private final HotKeys<K, V> hotKeys;
     private final JanitorTimer<K, V> janitor;
     private final AsyncWorkers workers;
     private final AsyncRemoteHashMap<K, V> async;
@@ -109,6 +110,7 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, AutoClose
         lifeNanos = context.options().timeToLive().toNanos();
         workers = new AsyncWorkers("map-" + name, context.memory().clock());
         stored = new StoredEntries<>(context.codecs(), calls, lifeNanos);
+        hotKeys = new HotKeys<>(calls);
         keySet = new KeySetView<>(this, stored);
         valuesView = new ValuesView<>(this, stored);
         entrySet = new EntrySetView<>(this, stored);
@@ -264,7 +266,7 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, AutoClose
     @Override
     public @Nullable V compute(K key, BiFunction<? super K, ? super @Nullable V, ? extends @Nullable V> function) {
         Objects.requireNonNull(function, "function");
-        return remap("compute", key, value -> function.apply(key, value), () -> function.apply(key, null));
+        return hotKeys.remap("compute", key(key), value -> function.apply(key, value), () -> function.apply(key, null));
     }
 
     @Override
@@ -276,20 +278,14 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, AutoClose
     @Override
     public @Nullable V computeIfPresent(K key, BiFunction<? super K, ? super V, ? extends @Nullable V> function) {
         Objects.requireNonNull(function, "function");
-        Remapping<V> remapping = new Remapping<>(values, value -> function.apply(key, value), null, lifeNanos);
-        return run("computeIfPresent", key(key), remapping).result();
+        return hotKeys.remap("computeIfPresent", key(key), value -> function.apply(key, value), () -> null);
     }
 
     @Override
     public @Nullable V merge(K key, V value, BiFunction<? super V, ? super V, ? extends @Nullable V> function) {
         Objects.requireNonNull(function, "function");
         value(value);
-        return remap("merge", key, present -> function.apply(present, value), () -> value);
-    }
-
-    private @Nullable V remap(String name, K key, Function<V, @Nullable V> whenPresent,
-            Supplier<@Nullable V> whenAbsent) {
-        return run(name, key(key), new Remapping<>(values, whenPresent, whenAbsent, lifeNanos)).result();
+        return hotKeys.remap("merge", key(key), present -> function.apply(present, value), () -> value);
     }
 
     /// Operations on single keys that are to be carried out together. Make one for each thread, and use it again.

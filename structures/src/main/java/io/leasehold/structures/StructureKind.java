@@ -9,6 +9,7 @@ import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.RemoteHeap;
 import io.leasehold.lease.Session;
+import io.leasehold.structures.internal.counter.CounterEngine;
 import io.leasehold.structures.internal.handle.Calls;
 import io.leasehold.structures.internal.handle.Engine;
 import io.leasehold.structures.internal.handle.Handle;
@@ -38,7 +39,8 @@ import org.jspecify.annotations.Nullable;
 /// The kinds of structure that share the names of heaps. A kind opens and destroys its own structures, and no others.
 enum StructureKind {
     MAP(MapRoot.MAGIC, MapRoot.bytes(0), LeaseTerms.DEFAULT),
-    QUEUE(QueueShape.FORMAT, QueueShape.ROOT_BYTES, LeaseTerms.PASSING);
+    QUEUE(QueueShape.FORMAT, QueueShape.ROOT_BYTES, LeaseTerms.PASSING),
+    COUNTER(CounterEngine.FORMAT, CounterEngine.ROOT_BYTES, LeaseTerms.DEFAULT);
 
     /// The lowest byte of a root's first word is the format's version, which does not change the kind.
     private static final long KIND_MASK = ~0xffL;
@@ -151,6 +153,9 @@ enum StructureKind {
     private static @Nullable StructureKind of(long firstWord, long rootBytes) {
         if (firstWord == 0) {
             // A client is creating it, and has told its kind only by the length of the root so far.
+            if (rootBytes == COUNTER.rootBytesMin) {
+                return COUNTER;
+            }
             return rootBytes >= MAP.rootBytesMin ? MAP : QUEUE;
         }
         return Arrays.stream(values()).filter(kind -> (kind.magic & KIND_MASK) == (firstWord & KIND_MASK)).findFirst().orElse(null);

@@ -59,6 +59,10 @@ final class Deployment implements AutoCloseable {
         return nodes.stream().mapToInt(node -> node.counts().leases()).sum();
     }
 
+    long roundTrips() {
+        return sessions.stream().mapToLong(Session::roundTrips).sum();
+    }
+
     long heapBytes() {
         return nodes.stream().mapToLong(node -> node.counts().heapBytes()).sum();
     }

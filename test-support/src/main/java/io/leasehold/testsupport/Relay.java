@@ -5,9 +5,14 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.time.Duration;
+import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
 
 /// Forwards a loopback port to another one, like a network that can fail. Thread-safe.
 public final class Relay implements AutoCloseable {
@@ -15,6 +20,7 @@ public final class Relay implements AutoCloseable {
 
     private final ServerSocket listener;
     private final int target;
+    private final Duration delay;
     // Guarded by this.
     private final Set<Socket> sockets = new HashSet<>();
     private boolean isDown;
@@ -22,7 +28,13 @@ public final class Relay implements AutoCloseable {
 
     /// Starts to forward a free port to `target`.
     public Relay(int target) throws IOException {
+        this(target, Duration.ZERO);
+    }
+
+    /// As [#Relay(int)], but bytes take at least `delay` in each direction. Those that follow are in flight meanwhile, as on a long wire.
+    public Relay(int target, Duration delay) throws IOException {
         this.target = target;
+        this.delay = delay;
         listener = new ServerSocket(0, 128, InetAddress.getLoopbackAddress());
         Thread.ofPlatform().daemon().name("relay").start(this::acceptAll);
     }
@@ -79,17 +91,30 @@ public final class Relay implements AutoCloseable {
 
     private void carry(Socket from, Socket to) {
         byte[] buffer = new byte[BUFFER_BYTES];
-        try {
+        // Closing it delivers what is still in flight.
+        try (ScheduledExecutorService wire = Executors.newSingleThreadScheduledExecutor(Thread.ofPlatform().daemon().factory())) {
             to.setTcpNoDelay(true);
             for (int count = from.getInputStream().read(buffer); count >= 0; count = from.getInputStream().read(buffer)) {
                 awaitRelease();
-                to.getOutputStream().write(buffer, 0, count);
+                if (delay.isZero()) {
+                    to.getOutputStream().write(buffer, 0, count);
+                } else {
+                    deliverLater(wire, Arrays.copyOf(buffer, count), to);
+                }
             }
         } catch (IOException _) {
             // One side has gone, and the other learns of it below.
         }
         awaitRelease();
         forget(to);
+    }
+
+    @SuppressWarnings("FutureReturnValueIgnored") // The other direction notices a socket that has failed.
+    private void deliverLater(ScheduledExecutorService wire, byte[] bytes, Socket to) {
+        wire.schedule(() -> {
+            to.getOutputStream().write(bytes);
+            return bytes;
+        }, delay.toNanos(), TimeUnit.NANOSECONDS);
     }
 
     private synchronized void awaitRelease() {

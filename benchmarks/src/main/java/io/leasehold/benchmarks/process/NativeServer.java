@@ -72,6 +72,12 @@ public final class NativeServer implements AutoCloseable {
         }
     }
 
+    /// The number of the server's own process, which a shell keeps.
+    public long pid() {
+        return ProcessHandle.of(child.pid()).stream().flatMap(ProcessHandle::children)
+                .filter(process -> !process.info().command().orElse("").endsWith("/cat")).findFirst().orElseThrow().pid();
+    }
+
     public int port() {
         return port;
     }

@@ -26,6 +26,15 @@ public final class RedisServer implements Server {
                 "--save", "", "--appendonly", "no", "--daemonize", "no", "--loglevel", "warning")), socket);
     }
 
+    /// Where it listens, as `host:port`.
+    public String address() {
+        return NativeServer.LOOPBACK + ":" + server.port();
+    }
+
+    public long pid() {
+        return server.pid();
+    }
+
     public Connector jedis() {
         return new JedisConnector(NativeServer.LOOPBACK, server.port());
     }

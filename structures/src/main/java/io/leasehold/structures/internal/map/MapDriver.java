@@ -281,7 +281,7 @@ public final class MapDriver<K, V> {
             if (count > 1) {
                 long sum = 0;
                 for (int i = 0; i < count; i++) {
-                    sum ^= context.locations().touch(operations.get(i).hash());
+                    sum ^= context.locations().touch(operations.get(i).tag());
                 }
                 touched = sum;
             }

@@ -104,6 +104,10 @@ final class MapOperation<K, V> {
         tag = block.image().tag(context.locations());
     }
 
+    long tag() {
+        return tag;
+    }
+
     /// Begins the operation.
     ///
     /// @return the [Access#since()] of what it relies on, or `Long.MAX_VALUE` if it relies on nothing: its access has to begin
@@ -127,12 +131,12 @@ final class MapOperation<K, V> {
             since = next == MapStep.DONE ? Long.MAX_VALUE : Math.min(since, kept.since());
             return since;
         }
-        if (!context.locations().find(hash, tag, location)) {
+        if (!context.locations().find(tag, location)) {
             return since;
         }
         if (place.isKnown() && !pair.isIn(place.subtable(), location.slot())) {
             // The subtable has been split or joined since.
-            context.locations().remove(hash, tag);
+            context.locations().remove(tag);
             return since;
         }
         if (!context.memory().mayRely(location.slot(), location.since())) {
@@ -384,7 +388,7 @@ final class MapOperation<K, V> {
         block.next();
         place.forget();
         if (phase == Phase.CACHED) {
-            context.locations().remove(hash, tag);
+            context.locations().remove(tag);
         }
         if (phase == Phase.NEAR) {
             near.forget();
@@ -436,7 +440,7 @@ final class MapOperation<K, V> {
         boolean isSame = access.data(position + 1).get(LONG, 0) == location.word() && KeyValueBlock.holdsKey(found)
                 && view.isKeyIntact() && block.hasKeyOf(found);
         if (!isSame || intent().readsValue() && !view.isValueIntact()) {
-            context.locations().remove(hash, tag);
+            context.locations().remove(tag);
             return lookAgain();
         }
         return decidePresent(access, location.slot(), location.word(), found, location.blockBytes());
@@ -540,7 +544,7 @@ final class MapOperation<K, V> {
         Intent.Action action = intent().present(intent().readsValue() ? view.value() : MemorySegment.NULL);
         if (action == Intent.Action.KEEP) {
             if (!SlotWord.isFrozen(word)) {
-                context.locations().put(hash, tag, address, word, foundBytes, access.began());
+                context.locations().put(tag, address, word, foundBytes, access.began());
                 if (intent().readsValue()) {
                     near.keep(found, foundBytes, address, word, access.since());
                 }
@@ -629,7 +633,7 @@ final class MapOperation<K, V> {
             return won(access, swap.slot());
         }
         if (isUnseen) {
-            context.locations().remove(hash, tag);
+            context.locations().remove(tag);
         }
         return lookAgain();
     }
@@ -641,10 +645,10 @@ final class MapOperation<K, V> {
             context.memory().retire(HeapKind.DATA, SlotWord.address(swap.expected()), oldBytes);
         }
         if (SlotWord.isEmpty(swap.desired())) {
-            context.locations().remove(hash, tag);
+            context.locations().remove(tag);
             hasEmptied = true;
         } else {
-            context.locations().put(hash, tag, address, swap.desired(), block.lengthBytes(), access.began());
+            context.locations().put(tag, address, swap.desired(), block.lengthBytes(), access.began());
             block.leave();
         }
         phase = Phase.SETTLE;

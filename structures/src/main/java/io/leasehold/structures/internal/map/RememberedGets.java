@@ -156,7 +156,7 @@ final class RememberedGets<K, V> {
     private long postGroup(int from) {
         long sum = 0;
         for (int i = from; i < count; i++) {
-            sum ^= context.locations().touch(gets[i].hash);
+            sum ^= context.locations().touch(gets[i].tag);
         }
         long since = Long.MAX_VALUE;
         long posted = 0;
@@ -188,7 +188,7 @@ final class RememberedGets<K, V> {
 
     private boolean isKnown(Get get) {
         LocationCache.Location location = get.location;
-        if (!context.locations().find(get.hash, get.tag, location) || location.blockBytes() > BLOCK_BYTES_MAX) {
+        if (!context.locations().find(get.tag, location) || location.blockBytes() > BLOCK_BYTES_MAX) {
             return false;
         }
         get.since = location.since();
@@ -261,7 +261,7 @@ final class RememberedGets<K, V> {
         view.of(block);
         if (access.data(get.step + 1).get(LONG, 0) != location.word() || !view.isKeyIntact() || !hasKey(get, block)
                 || !view.isValueIntact()) {
-            context.locations().remove(get.hash, get.tag);
+            context.locations().remove(get.tag);
             return false;
         }
         context.codecs().check(block);
@@ -271,7 +271,7 @@ final class RememberedGets<K, V> {
         change.present(view.value());
         // Where the lease on the slot was replaced since, so that the place itself could not be relied on any more.
         if (location.since() != get.since) {
-            context.locations().put(get.hash, get.tag, location.slot(), location.word(), location.blockBytes(), access.began());
+            context.locations().put(get.tag, location.slot(), location.word(), location.blockBytes(), access.began());
         }
         return true;
     }

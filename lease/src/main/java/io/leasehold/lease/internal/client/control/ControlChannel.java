@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
@@ -36,6 +37,7 @@ public final class ControlChannel {
     /// For how long to look for an answer: as long as most take a node, if it is for many leases.
     private static final long LOOK_NANOS = 200_000;
 
+    private final LongAdder exchanges = new LongAdder();
     private final SessionState state;
     private final ClusterClock clock;
     private final CallbackQueue callbacks;
@@ -183,7 +185,13 @@ public final class ControlChannel {
         }
     }
 
+    /// How many times the session has started one or more requests.
+    public long exchanges() {
+        return exchanges.sum();
+    }
+
     private void begin(List<ControlCall> calls) {
+        exchanges.increment();
         if (!state.isOpen()) {
             calls.forEach(call -> call.end(state.exception(call.operation()), callbacks));
             return;

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -33,6 +34,7 @@ public final class ChainPath {
     private final CallbackQueue callbacks;
     private final SessionState state;
     private final Backlog backlog = new Backlog();
+    private final LongAdder doorbells = new LongAdder();
     private final AtomicInteger pumping = new AtomicInteger();
     private final AtomicInteger draining = new AtomicInteger();
     // Touched by the draining thread alone.
@@ -127,6 +129,11 @@ public final class ChainPath {
         active.compareAndSet(pair, null);
     }
 
+    /// How many doorbells the path has rung.
+    public long doorbells() {
+        return doorbells.sum();
+    }
+
     /// How many chains are on the way, about.
     int onTheWay() {
         DataPair pair = active.get();
@@ -194,6 +201,7 @@ public final class ChainPath {
         }
         chain.forgetError();
         chain.prepareState(WorkChain.POSTING);
+        doorbells.increment();
         PostStatus status = chain.build(pair).post();
         if (barrier > 0) {
             pair.shrink(barrier);

@@ -2,10 +2,11 @@ package io.leasehold.structures.internal.map.state;
 
 import com.dynatrace.hash4j.hashing.Hasher64;
 import com.dynatrace.hash4j.hashing.Hashing;
-import io.leasehold.structures.internal.map.layout.HashBits;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReferenceArray;
+import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -14,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /// What is found here is a guess: it is right iff the slot still holds the same word. A table of sets
 /// of [#WAYS] places, which is never more than two thirds full with as many entries as were asked for; what a full set has no place for
 /// goes to the next of its neighbours that has one. So hardly any push each other out; one that was pushed out comes back when it is used
-/// again. A place is four words:
+/// again. The table starts with one segment, and doubles when it is half full. A place is four words:
 ///
 /// ```
 ///  word   63                          40 39                                0
@@ -40,6 +41,10 @@ public final class LocationCache {
     private static final int WAYS = 4;
     private static final int PLACE_WORDS = 4;
     private static final int SET_WORDS = WAYS * PLACE_WORDS;
+    private static final int SET_BYTES = SET_WORDS * Long.BYTES;
+    /// A larger table must fit into a part of the free Java heap, since a program may have many maps.
+    private static final long UNCONDITIONAL_BYTES = 4 << 20;
+    private static final int HEAP_PART = 4;
     /// Sets that help each other out: with two, one entry in fifty would have no place where the table is fullest.
     private static final int NEIGHBOURS = 8;
     /// Sets that get their memory together, when one of them is needed: most handles remember far fewer places than they may.
@@ -81,48 +86,102 @@ public final class LocationCache {
         }
     }
 
-    private final int sets;
-    private final AtomicReferenceArray<long @Nullable []> segments;
+    private final int setsMax;
     private final Hasher64 tagger;
+    private final LongSupplier freeHeapBytes;
+    private final AtomicBoolean isGrowing = new AtomicBoolean();
+    private volatile Table table;
 
-    /// @param entries about how many are kept; 0 for none
+    /// The sets, in segments that get their memory when they are first needed.
+    private static final class Table {
+        final int sets;
+        final AtomicReferenceArray<long @Nullable []> segments;
+        /// About how many places are taken: threads may lose each other's updates.
+        int taken;
+
+        Table(int sets) {
+            this.sets = sets;
+            segments = new AtomicReferenceArray<>(Math.ceilDiv(sets, SEGMENT_SETS));
+        }
+
+        long @Nullable [] segment(long tag) {
+            return sets == 0 ? null : segments.getAcquire(set(tag) / SEGMENT_SETS);
+        }
+
+        long[] make(long tag) {
+            long[] words = segment(tag);
+            if (words != null) {
+                return words;
+            }
+            long[] fresh = new long[SEGMENT_SETS * SET_WORDS];
+            long[] before = segments.compareAndExchange(set(tag) / SEGMENT_SETS, null, fresh);
+            return before == null ? fresh : before;
+        }
+
+        private int set(long tag) {
+            return (int) tag & sets - 1;
+        }
+
+        /// Where the set begins in its segment.
+        int place(long tag) {
+            return set(tag) % SEGMENT_SETS * SET_WORDS;
+        }
+    }
+
+    /// @param entries about how many are kept at most; 0 for none
     /// @param random makes the secret
     LocationCache(int entries, RandomGenerator random) {
+        this(entries, random, LocationCache::freeHeapBytes);
+    }
+
+    LocationCache(int entries, RandomGenerator random, LongSupplier freeHeapBytes) {
+        this.freeHeapBytes = freeHeapBytes;
         tagger = Hashing.polymurHash2_0(random.nextLong(), random.nextLong(), random.nextLong());
-        sets = entries == 0 ? 0 : Math.max(1, Integer.highestOneBit((int) Math.ceilDiv(entries * 3L, 2 * WAYS) * 2 - 1));
-        segments = new AtomicReferenceArray<>(Math.ceilDiv(sets, SEGMENT_SETS));
+        setsMax = entries == 0 ? 0 : Math.max(1, Integer.highestOneBit((int) Math.ceilDiv(entries * 3L, 2 * WAYS) * 2 - 1));
+        table = new Table(Math.min(setsMax, SEGMENT_SETS));
+    }
+
+    private static long freeHeapBytes() {
+        Runtime runtime = Runtime.getRuntime();
+        return runtime.maxMemory() - runtime.totalMemory() + runtime.freeMemory();
+    }
+
+    /// The memory that the table takes when all its segments are in use.
+    long bytes() {
+        return (long) table.sets * SET_BYTES;
     }
 
     /// What stands for a key here, and for no other.
     public long tag(byte[] bytes, int offset, int lengthBytes) {
-        return sets == 0 ? 0 : tagger.hashBytesToLong(bytes, offset, lengthBytes);
+        return setsMax == 0 ? 0 : tagger.hashBytesToLong(bytes, offset, lengthBytes);
     }
 
-    /// Has the place for `hash` come from memory: whoever looks for several keys touches the places of all, and waits once.
+    /// Has the place for `tag` come from memory: whoever looks for several keys touches the places of all, and waits once.
     ///
     /// @return a number without meaning, which the caller has to use, lest the compiler leave out what nobody needs
-    public long touch(long hash) {
-        long[] words = segment(hash);
+    public long touch(long tag) {
+        Table now = table;
+        long[] words = now.segment(tag);
         if (words == null) {
             return 0;
         }
         // A set lies in three cache lines, as an array does not begin with one.
-        int set = place(hash);
+        int set = now.place(tag);
         return (long) WORDS.getOpaque(words, set) ^ (long) WORDS.getOpaque(words, set + SET_WORDS / 2)
                 ^ (long) WORDS.getOpaque(words, set + SET_WORDS - 1);
     }
 
     /// Looks for the entry of a key.
     ///
-    /// @param hash of the key, which chooses the set
     /// @return whether it is known where it was; `into` says where
-    public boolean find(long hash, long tag, Location into) {
-        long[] words = segment(hash);
+    public boolean find(long tag, Location into) {
+        Table now = table;
+        long[] words = now.segment(tag);
         if (words == null) {
             return false;
         }
         for (int i = 0; i < NEIGHBOURS; i++) {
-            int set = neighbour(place(hash), i);
+            int set = neighbour(now.place(tag), i);
             if (find(words, set, tag, into)) {
                 return true;
             }
@@ -163,17 +222,59 @@ public final class LocationCache {
     }
 
     /// Remembers where the entry of a key is.
-    public void put(long hash, long tag, long slot, long word, int blockBytes, long since) {
+    public void put(long tag, long slot, long word, int blockBytes, long since) {
         // A number out of range: nothing for others to rely on.
-        if (sets == 0 || since < 0 || since > SINCE_MASK || blockBytes > BLOCK_BYTES_MAX) {
+        if (setsMax == 0 || since < 0 || since > SINCE_MASK || blockBytes > BLOCK_BYTES_MAX) {
             return;
         }
-        long[] words = segment(hash);
-        if (words == null) {
-            words = make(hash);
+        Table now = table;
+        put(now, tag, slot, word, (long) blockBytes << SINCE_BITS | since);
+        if (now.sets < setsMax && now.taken > now.sets * WAYS / 2) {
+            grow(now);
         }
-        long rest = (long) blockBytes << SINCE_BITS | since;
-        int at = place(words, hash, slot);
+    }
+
+    /// Doubles the table. Other threads use the old one meanwhile, and what they change in it may be lost, which costs a wrong guess.
+    @SuppressWarnings("ReferenceEquality") // Another thread may have replaced this very table.
+    private void grow(Table old) {
+        if (!isGrowing.compareAndSet(false, true)) {
+            return;
+        }
+        try {
+            long bytes = 2L * old.sets * SET_BYTES;
+            if (bytes > UNCONDITIONAL_BYTES && bytes > freeHeapBytes.getAsLong() / HEAP_PART) {
+                // The cache asks again when it has taken some more entries.
+                old.taken -= old.sets;
+            } else if (old == table) {
+                Table larger = new Table(2 * old.sets);
+                for (int i = 0; i < old.segments.length(); i++) {
+                    copy(old.segments.getAcquire(i), larger);
+                }
+                table = larger;
+            }
+        } finally {
+            isGrowing.set(false);
+        }
+    }
+
+    private static void copy(long @Nullable [] words, Table into) {
+        for (int at = 0; words != null && at < words.length; at += PLACE_WORDS) {
+            long slot = (long) WORDS.getOpaque(words, at + 1);
+            long word = (long) WORDS.getOpaque(words, at + 2);
+            long rest = (long) WORDS.getOpaque(words, at + 3);
+            if (word != 0) {
+                // Mixing twice gives the tag back, or one of no key if the place was torn.
+                put(into, mix((long) WORDS.getOpaque(words, at), slot, word, rest), slot, word, rest);
+            }
+        }
+    }
+
+    private static void put(Table into, long tag, long slot, long word, long rest) {
+        long[] words = into.make(tag);
+        int at = place(words, into.place(tag), tag, slot);
+        if ((long) WORDS.getOpaque(words, at + 1) != slot || (long) WORDS.getOpaque(words, at + 2) == 0) {
+            into.taken++;
+        }
         if ((long) WORDS.getOpaque(words, at + 3) != rest || (long) WORDS.getOpaque(words, at + 2) != word
                 || (long) WORDS.getOpaque(words, at) != mix(tag, slot, word, rest)) {
             WORDS.setOpaque(words, at + 1, slot);
@@ -184,16 +285,15 @@ public final class LocationCache {
     }
 
     /// The place for an entry: the one that its slot has already, one that is free, or one that is taken from another.
-    private int place(long[] words, long hash, long slot) {
-        int set = place(hash);
+    private static int place(long[] words, int set, long tag, long slot) {
         for (int i = 0; i < NEIGHBOURS; i++) {
             int place = placeIn(words, neighbour(set, i), slot);
             if (place >= 0) {
                 return place;
             }
         }
-        // Bits of the hash that choose no set: keys that push each other out do so at different places.
-        return set + (int) (hash >>> Long.SIZE - 2) * PLACE_WORDS;
+        // Bits of the tag that choose no set: keys that push each other out do so at different places.
+        return set + (int) (tag >>> Long.SIZE - 2) * PLACE_WORDS;
     }
 
     /// The place in `set` that a slot has already, or one that is free; negative if there is neither.
@@ -211,49 +311,30 @@ public final class LocationCache {
     }
 
     /// Forgets where the entry of a key was.
-    public void remove(long hash, long tag) {
-        long[] words = segment(hash);
+    public void remove(long tag) {
+        Table now = table;
+        long[] words = now.segment(tag);
         if (words == null) {
             return;
         }
         for (int i = 0; i < NEIGHBOURS; i++) {
-            remove(words, neighbour(place(hash), i), tag);
+            remove(now, words, neighbour(now.place(tag), i), tag);
         }
     }
 
-    private static void remove(long[] words, int set, long tag) {
+    private static void remove(Table from, long[] words, int set, long tag) {
         for (int at = set; at < set + SET_WORDS; at += PLACE_WORDS) {
             long slot = (long) WORDS.getOpaque(words, at + 1);
             long word = (long) WORDS.getOpaque(words, at + 2);
             long rest = (long) WORDS.getOpaque(words, at + 3);
             if ((long) WORDS.getOpaque(words, at) == mix(tag, slot, word, rest) && word != 0) {
                 WORDS.setOpaque(words, at + 2, 0);
+                from.taken--;
             }
         }
     }
 
-    private long @Nullable [] segment(long hash) {
-        return sets == 0 ? null : segments.getAcquire(set(hash) / SEGMENT_SETS);
-    }
-
-    private long[] make(long hash) {
-        int index = set(hash) / SEGMENT_SETS;
-        long[] fresh = new long[SEGMENT_SETS * SET_WORDS];
-        long[] before = segments.compareAndExchange(index, null, fresh);
-        return before == null ? fresh : before;
-    }
-
     private static long mix(long tag, long slot, long word, long rest) {
         return tag ^ slot * SLOT_FACTOR ^ word * WORD_FACTOR ^ rest * REST_FACTOR;
-    }
-
-    private int set(long hash) {
-        // The bits of the directory come last in use, those of the bucket choices are the most even.
-        return (int) (hash >>> HashBits.FIRST_SHIFT) & sets - 1;
-    }
-
-    /// Where the set begins in its segment.
-    private int place(long hash) {
-        return set(hash) % SEGMENT_SETS * SET_WORDS;
     }
 }

@@ -1,0 +1,169 @@
+package io.leasehold.benchmarks.command;
+
+import com.google.common.net.HostAndPort;
+import io.leasehold.benchmarks.process.BusyCores;
+import io.leasehold.benchmarks.process.Host;
+import io.leasehold.benchmarks.process.Resources;
+import io.leasehold.benchmarks.report.Bar;
+import io.leasehold.benchmarks.report.EverydayReport;
+import io.leasehold.benchmarks.subject.EverydayLeasehold;
+import io.leasehold.benchmarks.subject.EverydayRedis;
+import io.leasehold.benchmarks.subject.NodeServer;
+import io.leasehold.benchmarks.subject.Peer;
+import io.leasehold.benchmarks.subject.RedisServer;
+import io.leasehold.benchmarks.worker.ConnectAndPut;
+import io.leasehold.benchmarks.worker.RunEveryday;
+import io.leasehold.benchmarks.worker.Unconnected;
+import io.leasehold.benchmarks.worker.Worker;
+import io.leasehold.benchmarks.workload.EverydayRow;
+import io.leasehold.benchmarks.workload.EverydayStore;
+import io.leasehold.rdma.Link;
+import io.leasehold.testsupport.Relay;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/// Measures Leasehold as an ordinary application uses it, beside Redis. Each subject has a server process and a client process, and the
+/// subjects take turns.
+@Command(name = "everyday", mixinStandardHelpOptions = true, showDefaultValues = true,
+        description = "default options, blocking calls, many threads and no pinning, beside Redis through a Jedis pool")
+public final class EverydayCommand implements Callable<Integer> {
+    private static final int CLIENT_MEBIBYTES = 1024;
+    private static final int NODE_MEBIBYTES_MIN = 256;
+    private static final int ENTRY_OVERHEAD_BYTES = 128;
+
+    @Option(names = "--rows", split = ",", paramLabel = "ROW", description = "the workloads; LOAD always runs")
+    private List<EverydayRow> rows = List.of(EverydayRow.values());
+
+    @Option(names = "--links", split = ",", paramLabel = "LINK", description = "Leasehold's links")
+    private List<Link> links = List.of(Link.SHARED_MEMORY, Link.TCP);
+
+    @Option(names = "--keys", paramLabel = "N", description = "how many keys the map has")
+    private int keys = 300_000;
+
+    @Option(names = "--first-puts", paramLabel = "N", description = "how many puts a new JVM makes")
+    private int firstPuts = 50_000;
+
+    @Option(names = "--value-bytes", paramLabel = "N", description = "the length of a value")
+    private int valueBytes = 100;
+
+    @Option(names = "--round-trip-micros", paramLabel = "N", description = "a delay that a relay adds to TCP; leaves shared memory out")
+    private int roundTripMicros;
+
+    @Option(names = "--turns", paramLabel = "N", description = "measured turns of each subject in each workload, after one of warm-up")
+    private int turns = 5;
+
+    @Option(names = "--turn-millis", paramLabel = "N", description = "the length of a turn")
+    private int turnMillis = 1000;
+
+    @Option(names = "--plot", paramLabel = "FILE", description = "write the ratios to this PNG file")
+    private @Nullable Path plot;
+
+    @Option(names = "--check", description = "compare with the targets: exit status 1 if one falls short")
+    private boolean checks;
+
+    /// @param link `null` for Redis
+    private record Subject(@Nullable Link link, EverydayStore.Opener server, long serverPid, Worker client, long connectNanos) {
+        String name() {
+            return link == null ? EverydayReport.BASELINE : link == Link.TCP ? "TCP" : "shared memory";
+        }
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        if (IntStream.of(keys, firstPuts, turns, turnMillis).anyMatch(number -> number < 1) || valueBytes < Integer.BYTES
+                || roundTripMicros < 0 || links.contains(Link.LOCAL)) {
+            System.err.println("leasehold bench: counts must be at least 1, a value 4 bytes, and links SHARED_MEMORY or TCP");
+            return CommandLine.ExitCode.USAGE;
+        }
+        System.out.printf(Locale.ROOT, "leasehold bench everyday%n%s; provider soft; %,d keys, values of %,d B, added round trip %d µs%n",
+                RunOptions.describeMachine(), keys, valueBytes, roundTripMicros);
+        EverydayReport report = new EverydayReport();
+        List<Bar> targets = new ArrayList<>();
+        try (Resources resources = new Resources()) {
+            List<Subject> subjects = start(resources);
+            targets.addAll(connectTargets(subjects));
+            System.out.println(EverydayReport.header());
+            for (EverydayRow row : EverydayRow.values()) {
+                if (rows.contains(row) || row == EverydayRow.LOAD) {
+                    measure(row, subjects, report);
+                    report.lines(row.label()).forEach(System.out::println);
+                    subjects.forEach(subject -> targets.addAll(subject.link == null ? List.of()
+                            : report.targets(row.label(), subject.name(), row.target(subject.link))));
+                }
+            }
+            if (plot != null && subjects.getFirst().link == null) {
+                report.plot(plot);
+            }
+        }
+        return RunOptions.judge(targets, checks, System.out);
+    }
+
+    private List<Subject> start(Resources resources) throws IOException {
+        List<Subject> subjects = new ArrayList<>();
+        Optional<String> obstacle = Peer.REDIS_JEDIS.obstacle();
+        obstacle.ifPresent(System.out::println);
+        if (obstacle.isEmpty()) {
+            Host host = resources.add(Host.create());
+            RedisServer redis = resources.add(RedisServer.start(host));
+            subjects.add(connect(resources, host, null, new EverydayRedis(reach(resources, redis.address())), redis.pid()));
+        }
+        // Twice the data, since replaced values wait for leases to end.
+        long mebibytes = NODE_MEBIBYTES_MIN + ((2L * (keys + firstPuts) * (valueBytes + ENTRY_OVERHEAD_BYTES)) >> 20);
+        for (Link link : roundTripMicros > 0 ? List.of(Link.TCP) : links) {
+            Host host = resources.add(Host.create());
+            NodeServer node = resources.add(NodeServer.start(host, mebibytes));
+            subjects.add(connect(resources, host, link, new EverydayLeasehold(reach(resources, node.address()), link), node.pid()));
+        }
+        return subjects;
+    }
+
+    private String reach(Resources resources, String address) throws IOException {
+        return roundTripMicros == 0 ? address
+                : resources.add(new Relay(HostAndPort.fromString(address).getPort(), Duration.ofNanos(roundTripMicros * 500L))).address();
+    }
+
+    private static Subject connect(Resources resources, Host host, @Nullable Link link, EverydayStore.Opener server, long pid)
+            throws IOException {
+        Worker client = resources.add(Worker.start("client", host, CLIENT_MEBIBYTES, new Unconnected()));
+        return new Subject(link, server, pid, client, client.perform(new ConnectAndPut(server)));
+    }
+
+    private static List<Bar> connectTargets(List<Subject> subjects) {
+        List<Bar> targets = new ArrayList<>();
+        Subject first = subjects.getFirst();
+        for (Subject subject : subjects) {
+            System.out.printf(Locale.ROOT, "connect and first put, %s: %,.0f ms%n", subject.name(), subject.connectNanos / 1e6);
+            double ratio = first.link == null ? (double) subject.connectNanos / first.connectNanos : Double.NaN;
+            if (subject.link != null) {
+                String wanted = "connect and first put, " + subject.name() + ": no slower than Jedis";
+                targets.add(EverydayReport.target(wanted, ratio, ratio <= 1));
+            }
+        }
+        return targets;
+    }
+
+    private void measure(EverydayRow row, List<Subject> subjects, EverydayReport report) throws IOException {
+        try (BusyCores _ = row == EverydayRow.BUSY ? BusyCores.start() : null) {
+            for (int turn = row.runsOnce() ? turns : 0; turn <= turns; turn++) {
+                for (Subject subject : subjects) {
+                    EverydayReport.Turn result = subject.client.perform(new RunEveryday(subject.server, subject.serverPid, row,
+                            row == EverydayRow.FIRST_PUTS ? firstPuts : keys, valueBytes, Duration.ofMillis(turnMillis)));
+                    if (turn > 0) {
+                        report.add(row.label(), subject.name(), result);
+                    }
+                }
+            }
+        }
+    }
+}

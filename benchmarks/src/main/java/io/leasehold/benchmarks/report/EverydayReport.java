@@ -1,0 +1,96 @@
+package io.leasehold.benchmarks.report;
+
+import com.google.common.collect.Table;
+import com.google.common.collect.Tables;
+import com.google.common.primitives.Doubles;
+import java.io.IOException;
+import java.io.Serializable;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.ToDoubleFunction;
+import org.knowm.xchart.BitmapEncoder;
+import org.knowm.xchart.CategoryChart;
+import org.knowm.xchart.CategoryChartBuilder;
+import org.knowm.xchart.style.Styler;
+
+/// The turns of `bench everyday`, as a table, as targets and as a plot. Not thread-safe.
+public final class EverydayReport {
+    /// The subject that the others are compared with.
+    public static final String BASELINE = "Redis";
+
+    private static final double P99_RATIO_MAX = 2;
+    private static final int PLOT_WIDTH = 1000;
+    private static final int PLOT_HEIGHT = 520;
+
+    /// By workload and subject, in the order in which they ran.
+    private final Table<String, String, List<Turn>> turns = Tables.newCustomTable(new LinkedHashMap<>(), LinkedHashMap::new);
+
+    /// What one subject did in one turn.
+    ///
+    /// @param cpuMicros of client and server together, per operation
+    /// @param roundTrips per operation
+    public record Turn(double perSecond, double p99Micros, double cpuMicros, double roundTrips) implements Serializable {
+    }
+
+    public void add(String workload, String subject, Turn turn) {
+        turns.row(workload).computeIfAbsent(subject, _ -> new ArrayList<>()).add(turn);
+    }
+
+    private List<Double> figures(String workload, String subject, ToDoubleFunction<Turn> figure) {
+        return turns.row(workload).getOrDefault(subject, List.of()).stream().map(figure::applyAsDouble).toList();
+    }
+
+    private double median(String workload, String subject, ToDoubleFunction<Turn> figure) {
+        return Spread.of(Doubles.toArray(figures(workload, subject, figure))).median();
+    }
+
+    /// The median of the turns' ratios to the baseline; NaN without one.
+    private double ratio(String workload, String subject, ToDoubleFunction<Turn> figure) {
+        return turns.contains(workload, BASELINE)
+                ? Ratio.of(figures(workload, subject, figure), figures(workload, BASELINE, figure)).median() : Double.NaN;
+    }
+
+    public static String header() {
+        return String.format(Locale.ROOT, "%-36s %-14s %10s %8s %10s %10s %11s", "workload", "subject", "ops/s", "x Redis", "p99 µs",
+                "CPU µs/op", "round trips");
+    }
+
+    /// One line for each subject, with the medians of its turns.
+    public List<String> lines(String workload) {
+        return turns.row(workload).keySet().stream().map(subject -> String.format(Locale.ROOT,
+                "%-36s %-14s %,10.0f %8.2f %,10.0f %10.1f %11.2f", workload, subject, median(workload, subject, Turn::perSecond),
+                ratio(workload, subject, Turn::perSecond), median(workload, subject, Turn::p99Micros),
+                median(workload, subject, Turn::cpuMicros), median(workload, subject, Turn::roundTrips))).toList();
+    }
+
+    /// The targets for the throughput and for the p99 latency.
+    public List<Bar> targets(String workload, String subject, double least) {
+        double speed = ratio(workload, subject, Turn::perSecond);
+        double p99 = ratio(workload, subject, Turn::p99Micros);
+        return List.of(target(workload + ", " + subject + ": at least " + least + " times Redis", speed, speed >= least),
+                target(workload + ", " + subject + ": p99 at most twice that of Redis", p99, p99 <= P99_RATIO_MAX));
+    }
+
+    /// A target whose `ratio` is NaN was not measured.
+    public static Bar target(String wanted, double ratio, boolean holds) {
+        if (Double.isNaN(ratio)) {
+            return new Bar(wanted, "-", Bar.Verdict.NOT_MEASURED);
+        }
+        return new Bar(wanted, String.format(Locale.ROOT, "%.2f", ratio), holds ? Bar.Verdict.HOLDS : Bar.Verdict.FALLS_SHORT);
+    }
+
+    /// Writes the ratios of the throughput as a PNG.
+    public void plot(Path file) throws IOException {
+        CategoryChart chart = new CategoryChartBuilder().width(PLOT_WIDTH).height(PLOT_HEIGHT)
+                .title("Default options on the software fabric").yAxisTitle("throughput as a multiple of Redis").build();
+        chart.getStyler().setXAxisLabelRotation(30).setLegendPosition(Styler.LegendPosition.InsideNE);
+        List<String> workloads = List.copyOf(turns.rowKeySet());
+        for (String subject : turns.columnKeySet()) {
+            chart.addSeries(subject, workloads, workloads.stream().map(workload -> ratio(workload, subject, Turn::perSecond)).toList());
+        }
+        BitmapEncoder.saveBitmap(chart, file.toString(), BitmapEncoder.BitmapFormat.PNG);
+    }
+}

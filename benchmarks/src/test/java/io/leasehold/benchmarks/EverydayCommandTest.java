@@ -1,0 +1,64 @@
+package io.leasehold.benchmarks;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import com.google.common.collect.ObjectArrays;
+import io.leasehold.benchmarks.report.Bar;
+import io.leasehold.benchmarks.report.EverydayReport;
+import io.leasehold.benchmarks.subject.Peer;
+import io.leasehold.benchmarks.workload.EverydayRow;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+final class EverydayCommandTest {
+    private static String run(String... more) throws Exception {
+        return BenchProcess.run(ObjectArrays.concat(new String[] {"everyday", "--keys", "200", "--first-puts", "20", "--turns", "1",
+            "--turn-millis", "20"}, more, String.class));
+    }
+
+    @Test
+    void eachRowIsMeasuredThroughTheRelay() throws Exception {
+        String output = run("--round-trip-micros", "200");
+
+        assertThat(output).containsPattern("connect and first put, TCP: [1-9]");
+        for (EverydayRow row : EverydayRow.values()) {
+            assertThat(output).containsPattern(Pattern.quote(row.label()) + " +TCP +[1-9]");
+        }
+    }
+
+    @Test
+    @Tag("long")
+    void bothLinksAreComparedWithRedis(@TempDir Path directory) throws Exception {
+        Optional<String> obstacle = Peer.REDIS_JEDIS.obstacle();
+        assumeTrue(obstacle.isEmpty(), obstacle::get);
+        Path plot = directory.resolve("everyday.png");
+
+        assertThat(run("--plot", plot.toString())).containsPattern("get, 1 thread +Redis +[1-9][0-9,]* +1.00 .* 1.00\\n")
+                .containsPattern("get, 1 thread +shared memory +[1-9][0-9,]* +[0-9.]+ ");
+        assertThat(plot).isNotEmptyFile();
+    }
+
+    @Test
+    @Tag("long")
+    void ycsbVerifiesWhatItReads() throws Exception {
+        assertThat(BenchProcess.run("ycsb", "--records", "100", "--operations", "400", "--threads", "4", "--workloads", "F"))
+                .contains("load: [INSERT], Return=OK, 100", "workload F: [VERIFY], Return=OK, 400");
+    }
+
+    @Test
+    void aRatioIsJudgedAgainstItsTarget() {
+        EverydayReport report = new EverydayReport();
+        report.add("row", EverydayReport.BASELINE, new EverydayReport.Turn(100, 10, 1, 1));
+        report.add("row", "TCP", new EverydayReport.Turn(150, 30, 1, 1));
+        report.add("alone", "TCP", new EverydayReport.Turn(150, 30, 1, 1));
+
+        assertThat(report.targets("row", "TCP", 1.5)).extracting(Bar::verdict).containsExactly(Bar.Verdict.HOLDS, Bar.Verdict.FALLS_SHORT);
+        assertThat(report.targets("row", "TCP", 1.6).getFirst().verdict()).isEqualTo(Bar.Verdict.FALLS_SHORT);
+        assertThat(report.targets("alone", "TCP", 1)).extracting(Bar::verdict).containsOnly(Bar.Verdict.NOT_MEASURED);
+    }
+}

@@ -1,0 +1,125 @@
+package io.leasehold.structures;
+
+import io.leasehold.lease.Session;
+import io.leasehold.structures.internal.counter.CounterEngine;
+import io.leasehold.structures.internal.handle.Calls;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.function.LongUnaryOperator;
+
+/// A `long` in remote memory that any number of clients change atomically. Thread-safe.
+///
+/// An addition is one fetch-and-add, so it never retries, however many clients count. Values wrap around as Java's do. The handle
+/// reconnects by itself. If a response is lost, a change throws [io.leasehold.lease.OutcomeUnknownException]: it has taken effect once or
+/// not at all. Counters share their names with maps and queues.
+public final class RemoteAtomicLong implements AutoCloseable {
+    private final String name;
+    private final Calls<CounterEngine> calls;
+
+    private RemoteAtomicLong(String name, Calls<CounterEngine> calls) {
+        this.name = name;
+        this.calls = calls;
+    }
+
+    /// Opens the counter `name`, and creates it with the value 0 if there is none.
+    ///
+    /// @throws IllegalArgumentException if `name` is a map or a queue
+    public static RemoteAtomicLong open(Session session, String name) {
+        return open(session, name, MapOptions.defaults().timeout(), false);
+    }
+
+    static RemoteAtomicLong open(Session session, String name, Duration timeout, boolean recreates) {
+        return new RemoteAtomicLong(name, StructureKind.COUNTER.open(
+                new StructureKind.Opening(session, name, Protection.STRUCTURE, timeout, recreates),
+                _ -> CounterEngine.ROOT_BYTES, memory -> CounterEngine.open(memory, name, timeout)));
+    }
+
+    /// Destroys the counter `name`. Its open handles then throw [io.leasehold.lease.NoSuchNameException].
+    ///
+    /// @throws io.leasehold.lease.NoSuchNameException if there is none
+    /// @throws IllegalArgumentException if `name` is a map or a queue, which stays
+    public static void destroy(Session session, String name) {
+        StructureKind.COUNTER.destroy(session, name);
+    }
+
+    /// The name under which the counter was opened.
+    public String name() {
+        return name;
+    }
+
+    /// Returns the value.
+    public long get() {
+        return calls.call(CounterEngine::get);
+    }
+
+    /// Sets the value.
+    public void set(long value) {
+        getAndSet(value);
+    }
+
+    /// Sets the value, and returns the old one. It costs a READ and a CAS, since the verbs have no swap.
+    public long getAndSet(long value) {
+        return getAndUpdate(_ -> value);
+    }
+
+    /// Sets the value to `desired` if it is `expected`, and returns whether it was.
+    public boolean compareAndSet(long expected, long desired) {
+        return calls.call(counter -> counter.compareAndExchange(expected, desired)) == expected;
+    }
+
+    /// Adds `delta`, and returns the old value.
+    public long getAndAdd(long delta) {
+        return calls.call(counter -> counter.getAndAdd(delta));
+    }
+
+    /// Adds `delta`, and returns the new value.
+    public long addAndGet(long delta) {
+        return getAndAdd(delta) + delta;
+    }
+
+    /// Adds 1, and returns the old value.
+    public long getAndIncrement() {
+        return getAndAdd(1);
+    }
+
+    /// Adds 1, and returns the new value.
+    public long incrementAndGet() {
+        return addAndGet(1);
+    }
+
+    /// Subtracts 1, and returns the old value.
+    public long getAndDecrement() {
+        return getAndAdd(-1);
+    }
+
+    /// Subtracts 1, and returns the new value.
+    public long decrementAndGet() {
+        return addAndGet(-1);
+    }
+
+    /// Applies `function`, and returns the old value. The function runs again if another caller changes the value meanwhile.
+    public long getAndUpdate(LongUnaryOperator function) {
+        Objects.requireNonNull(function, "function");
+        return calls.call(counter -> counter.getAndUpdate(function));
+    }
+
+    /// As [#getAndUpdate], but it returns the new value.
+    public long updateAndGet(LongUnaryOperator function) {
+        Objects.requireNonNull(function, "function");
+        long[] updated = new long[1];
+        getAndUpdate(value -> updated[0] = function.applyAsLong(value));
+        return updated[0];
+    }
+
+    /// Closes this handle. The counter stays.
+    @Override
+    public void close() {
+        calls.close();
+    }
+
+    /// Names the counter without asking the node.
+    @Override
+    public String toString() {
+        return "RemoteAtomicLong[" + name + "]";
+    }
+}

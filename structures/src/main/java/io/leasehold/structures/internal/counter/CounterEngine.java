@@ -1,0 +1,146 @@
+package io.leasehold.structures.internal.counter;
+
+import io.leasehold.lease.HeapKind;
+import io.leasehold.lease.OutcomeUnknownException;
+import io.leasehold.structures.internal.handle.Engine;
+import io.leasehold.structures.internal.memory.Access;
+import io.leasehold.structures.internal.memory.LiveBlocks;
+import io.leasehold.structures.internal.memory.Memory;
+import io.leasehold.structures.internal.memory.RetryBudget;
+import io.leasehold.structures.internal.memory.StaleAccess;
+import io.leasehold.structures.internal.memory.Sweeper;
+import java.lang.foreign.ValueLayout;
+import java.nio.ByteOrder;
+import java.time.Duration;
+import java.util.function.LongPredicate;
+import java.util.function.LongUnaryOperator;
+import java.util.function.ToIntFunction;
+
+/// The operations of a counter on one memory. Thread-safe.
+///
+/// ```
+/// root   format:64 | value:64 | zero up to 128 bytes        little-endian
+/// ```
+public final class CounterEngine implements Engine<CounterEngine> {
+    /// "LHLONG", and the version in the lowest byte.
+    public static final long FORMAT = 0x4C48_4C4F_4E47_0001L;
+    public static final int ROOT_BYTES = 128;
+
+    private static final int VALUE_OFFSET = Long.BYTES;
+    private static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG.withOrder(ByteOrder.LITTLE_ENDIAN);
+
+    private final Memory memory;
+    private final String description;
+    private final Duration timeout;
+
+    private CounterEngine(Memory memory, String description, Duration timeout) {
+        this.memory = memory;
+        this.description = description;
+        this.timeout = timeout;
+    }
+
+    /// Opens the counter in `memory`, and creates it with the value 0 if there is none.
+    ///
+    /// @throws IllegalArgumentException if `memory` holds something else
+    public static CounterEngine open(Memory memory, String name, Duration timeout) {
+        CounterEngine counter = new CounterEngine(memory, "an operation on counter '" + name + "'", timeout);
+        // Another kind of structure that is being created has the first word 0 too.
+        long format = memory.rootBytes() == ROOT_BYTES ? counter.read(0) : -1;
+        if (format == 0) {
+            format = counter.change(access -> access.compareAndSwap(memory.root(), 0, FORMAT));
+        }
+        if (format != 0 && format != FORMAT) {
+            throw new IllegalArgumentException("'" + name + "' is no counter, or one of a later format");
+        }
+        return counter;
+    }
+
+    @Override
+    public CounterEngine on(Memory other) {
+        return new CounterEngine(other, description, timeout);
+    }
+
+    @Override
+    public Sweeper sweeper() {
+        return new Sweeper() {
+            @Override
+            public boolean prepare() {
+                return false;
+            }
+
+            @Override
+            public void sweep(LiveBlocks live, LongPredicate isSparse) {
+                // A counter has no blocks.
+            }
+        };
+    }
+
+    public long get() {
+        return read(VALUE_OFFSET);
+    }
+
+    public long getAndAdd(long delta) {
+        return change(access -> access.fetchAndAdd(memory.root() + VALUE_OFFSET, delta));
+    }
+
+    /// Returns the value that the CAS has found.
+    public long compareAndExchange(long expected, long desired) {
+        return change(access -> access.compareAndSwap(memory.root() + VALUE_OFFSET, expected, desired));
+    }
+
+    /// Replaces the value by what `function` makes of it, and returns the old one.
+    public long getAndUpdate(LongUnaryOperator function) {
+        RetryBudget budget = budget();
+        long seen = get();
+        for (int losses = 0;; losses++) {
+            long found = compareAndExchange(seen, function.applyAsLong(seen));
+            if (found == seen) {
+                return seen;
+            }
+            budget.retry("compare-and-swap", null);
+            seen = found;
+            if (losses > 0) {
+                RetryBudget.pauseForRival(memory, losses);
+                seen = get();
+            }
+        }
+    }
+
+    private long read(int offset) {
+        RetryBudget budget = budget();
+        while (true) {
+            try (Access access = memory.access()) {
+                int position = access.read(HeapKind.INDEX, memory.root() + offset, Long.BYTES);
+                access.execute();
+                return access.data(position).get(LONG, 0);
+            } catch (StaleAccess | OutcomeUnknownException e) {
+                budget.retry("read", e);
+            }
+        }
+    }
+
+    /// Executes one atomic, and returns the word before it. It never repeats one that is in doubt: the word cannot tell.
+    private long change(ToIntFunction<Access> atomic) {
+        memory.requireWritable();
+        RetryBudget budget = budget();
+        while (true) {
+            try (Access access = memory.access()) {
+                int position = -1;
+                try {
+                    position = atomic.applyAsInt(access);
+                    access.execute();
+                } catch (StaleAccess e) {
+                    if (position < 0 || !access.executed(position)) {
+                        budget.retry("update", e);
+                        continue;
+                    }
+                }
+                return access.previous(position);
+            }
+        }
+    }
+
+    private RetryBudget budget() {
+        return new RetryBudget(memory.clock(), description, timeout);
+    }
+}
