@@ -60,8 +60,8 @@ import org.jspecify.annotations.Nullable;
 /// | operation | round trips | if this handle has used the key before and nobody has moved it |
 /// |---|---|---|
 /// | get, containsKey | 2 | 1 |
-/// | set of an entry, and `putAll` | 3 | 1 |
-/// | put, replace, remove, delete, compute, merge of an entry | 3 | 2 |
+/// | put and set of an entry, and `putAll` | 3 | 1 |
+/// | replace, remove, delete, compute, merge of an entry | 3 | 2 |
 /// | the same if there is no entry, and nothing to insert | 1 | 1 |
 /// | insertion | 3 | 3 |
 /// | [#batch()], [#getAll], [#putAll], [#removeAll] | the same for 64 keys as for one | |

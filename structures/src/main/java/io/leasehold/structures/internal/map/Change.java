@@ -1,5 +1,6 @@
 package io.leasehold.structures.internal.map;
 
+import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.internal.value.Stored;
 import java.lang.foreign.MemorySegment;
@@ -93,6 +94,11 @@ public final class Change<V> implements Intent<V> {
 
     public static <V> Change<V> remove(Codec<V> codec, Predicate<MemorySegment> expected) {
         return new Change<>(Kind.REMOVE_EQUAL, codec, null, expected, 0);
+    }
+
+    /// The failure of a write that has taken effect, and cannot return the value that it replaced.
+    static OutcomeUnknownException withoutPrevious(@Nullable Throwable cause) {
+        return OutcomeUnknownException.of("the write has taken effect, but the previous value could not be read", cause);
     }
 
     /// Becomes another operation.

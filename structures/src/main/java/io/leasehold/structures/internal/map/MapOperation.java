@@ -26,8 +26,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// 1. READ the key's two combined buckets. READ the blocks of all slots with its fingerprint. A block with the key is the entry.
 /// 2. To change or remove an entry: one CAS of its slot, which decides the operation. Where the entry's place is remembered, and
-///    nobody wants to know what is there, that is all there is to do: the new block and the CAS go with one doorbell, and if the
-///    slot has changed the CAS fails.
+///    the new value does not depend on the old one, that is all there is to do: the new block and the CAS go with one doorbell, and if
+///    the slot has changed the CAS fails. A `put` READs the old block behind the CAS: nobody else can retire it from then on.
 /// 3. To insert: CAS a *tentative* word into an empty slot (readers ignore it), and READ the buckets again behind it. Two clients
 ///    that insert the same key both have their word in place before either looks, so at least one sees the other. Who sees an
 ///    entry takes its claim back and changes that. Who sees a rival's claim in an earlier slot takes its own back and tries
@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
 /// number is in nobody else's word. So a lost lease or a broken connection at any step is only another start.
 final class MapOperation<K, V> {
     private enum Phase {
-        LOCATE, NEAR, CACHED, BUCKETS, BLOCKS, CLAIM, REMOVE_RIVALS, DECIDE, WITHDRAW, SETTLE
+        LOCATE, NEAR, CACHED, BUCKETS, BLOCKS, CLAIM, REMOVE_RIVALS, DECIDE, PREVIOUS, WITHDRAW, SETTLE
     }
 
     /// How often an insertion makes way for one of the same key in an earlier slot.
@@ -69,6 +69,8 @@ final class MapOperation<K, V> {
     private long placeSince;
     /// Whether the word that [#swap] expects was remembered, and not read by this operation.
     private boolean isUnseen;
+    /// Whether the decision replaces a value that the caller wants, and that the operation has not read.
+    private boolean lacksPrevious;
     private final LocationCache.Location location = new LocationCache.Location();
     private final BlockView view = new BlockView();
     private final NearLook near;
@@ -124,6 +126,7 @@ final class MapOperation<K, V> {
         damages = 0;
         hasEmptied = false;
         isUnseen = false;
+        lacksPrevious = false;
         placeSince = place.begin(hash);
         lookAgain();
         NearEntries.Entry kept = near.begin(hash, intent().writes());
@@ -149,7 +152,8 @@ final class MapOperation<K, V> {
         }
         since = location.since();
         phase = Phase.CACHED;
-        if (intent().isBlind() && context.memory().mayRely(SlotWord.address(location.word()), since)) {
+        boolean mayDecide = intent().isBlind() || (intent().isEager() && !confirms);
+        if (mayDecide && context.memory().mayRely(SlotWord.address(location.word()), since)) {
             phase = Phase.DECIDE;
             isUnseen = true;
         }
@@ -203,9 +207,9 @@ final class MapOperation<K, V> {
         return hash;
     }
 
-    /// Why nobody knows yet whether the decision took effect; `null` if it is known.
+    /// Why a failure now must not be reported as one without effect; `null` if it may.
     @Nullable OutcomeUnknownException doubt() {
-        return doubt;
+        return phase == Phase.PREVIOUS && next != MapStep.DONE ? Change.withoutPrevious(null) : doubt;
     }
 
     /// Whether nothing is left to do but to correct the number of entries.
@@ -295,6 +299,14 @@ final class MapOperation<K, V> {
                     block.post(access);
                 }
                 swap.post(access);
+                if (lacksPrevious) {
+                    postPrevious(access);
+                    return block.postedBytes() + oldBytes;
+                }
+            }
+            case PREVIOUS -> {
+                postPrevious(access);
+                return oldBytes;
             }
             case WITHDRAW -> swap.post(access);
             case SETTLE -> {
@@ -314,8 +326,15 @@ final class MapOperation<K, V> {
         access.read(HeapKind.INDEX, location.slot(), Long.BYTES);
     }
 
+    private void postPrevious(Access access) {
+        position = access.readGuessed(SlotWord.address(swap.expected()), oldBytes);
+    }
+
     private void prepareUnseen() {
-        intent().present(MemorySegment.NULL);
+        lacksPrevious = intent().readsValue();
+        if (!lacksPrevious) {
+            intent().present(MemorySegment.NULL);
+        }
         block.placeNear(location.slot());
         block.prepare(intent());
         replace(location.slot(), location.word(), location.blockBytes());
@@ -349,7 +368,11 @@ final class MapOperation<K, V> {
                 yield inspect(access);
             }
             case REMOVE_RIVALS -> candidates.takeRemovals(access) ? commit() : lookAgain();
-            case DECIDE -> takeDecision(access, true);
+            case DECIDE -> {
+                MapStep step = takeDecision(access, true);
+                yield phase == Phase.PREVIOUS ? takePrevious(access) : step;
+            }
+            case PREVIOUS -> takePrevious(access);
             case WITHDRAW -> {
                 // Whether it was still there or not: it is not there now, or frozen, and then it is dead.
                 claim = NONE;
@@ -395,7 +418,7 @@ final class MapOperation<K, V> {
         }
         claim = NONE;
         candidates.clear();
-        if (phase != Phase.SETTLE) {
+        if (phase != Phase.SETTLE && phase != Phase.PREVIOUS) {
             phase = Phase.LOCATE;
         }
     }
@@ -528,6 +551,7 @@ final class MapOperation<K, V> {
     }
 
     private MapStep decidePresent(Access access, long address, long word, MemorySegment found, int foundBytes) {
+        lacksPrevious = false;
         if (claim != NONE) {
             return withdraw();
         }
@@ -586,6 +610,7 @@ final class MapOperation<K, V> {
     }
 
     private MapStep decideAbsent() {
+        lacksPrevious = false;
         if (claim != NONE) {
             if (!candidates.hasRivals()) {
                 return commit();
@@ -641,7 +666,7 @@ final class MapOperation<K, V> {
     /// The compare-and-swap that decides the operation has taken effect.
     private MapStep won(Access access, long address) {
         doubt = null;
-        if (swap.change() <= 0) {
+        if (swap.change() <= 0 && !lacksPrevious) {
             context.memory().retire(HeapKind.DATA, SlotWord.address(swap.expected()), oldBytes);
         }
         if (SlotWord.isEmpty(swap.desired())) {
@@ -650,6 +675,27 @@ final class MapOperation<K, V> {
         } else {
             context.locations().put(tag, address, swap.desired(), block.lengthBytes(), access.began());
             block.leave();
+        }
+        phase = lacksPrevious ? Phase.PREVIOUS : Phase.SETTLE;
+        return lacksPrevious || swap.owes() ? MapStep.AGAIN : MapStep.DONE;
+    }
+
+    /// Takes the block that the decision has replaced, and retires it.
+    private MapStep takePrevious(Access access) {
+        MemorySegment found = access.data(position);
+        view.of(found);
+        context.memory().retire(HeapKind.DATA, SlotWord.address(swap.expected()), oldBytes);
+        try {
+            if (!view.isKeyIntact() || !block.hasKeyOf(found) || !view.isValueIntact()) {
+                throw new IllegalStateException("a block of map '" + context.name() + "' was damaged");
+            }
+            if (context.expiry().isPast(KeyValueBlock.expiry(found))) {
+                intent().absent();
+            } else {
+                intent().present(view.value());
+            }
+        } catch (RuntimeException e) {
+            throw Change.withoutPrevious(e);
         }
         phase = Phase.SETTLE;
         return swap.owes() ? MapStep.AGAIN : MapStep.DONE;
