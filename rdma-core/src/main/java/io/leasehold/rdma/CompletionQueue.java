@@ -22,6 +22,11 @@ public interface CompletionQueue extends AutoCloseable {
     /// @throws InterruptedException if the waiting thread is interrupted
     boolean await(Duration timeout) throws InterruptedException;
 
+    /// Tells the device that a thread which has polled now sleeps until the [handler][#onCompletion] wakes it. This is only a hint: the
+    /// software fabric leaves its connections to steady pollers, and would notice a fraction of a millisecond later.
+    default void stopPolling() {
+    }
+
     /// Has `handler` run after completions were added, on a thread that added some and with no lock of the fabric held. It may
     /// poll this queue and post work requests; it must be quick and must not throw. It runs on one thread at a time and never
     /// within itself: who adds completions while it runs, as the handler does that posts, has it run once more when it returns.

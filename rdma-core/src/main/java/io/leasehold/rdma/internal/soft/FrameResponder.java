@@ -21,6 +21,7 @@ public final class FrameResponder {
     private int expected;
     private boolean inside;
     private boolean owesAcknowledgement;
+    private boolean hasReceived;
     // From NOT_READY until the request comes again, everything else is from before and is thrown away.
     private boolean discarding;
     private boolean readySent;
@@ -265,6 +266,7 @@ public final class FrameResponder {
         }
         if (status == WorkCompletionStatus.SUCCESS) {
             responder.received(WorkCompletionOpcode.RECV, (int) total, flags, key);
+            hasReceived = true;
         }
         return status;
     }
@@ -275,6 +277,13 @@ public final class FrameResponder {
         }
         // Each answer says that everything before it is done.
         owesAcknowledgement = false;
+    }
+
+    /// Returns whether a SEND has arrived since the last call.
+    boolean takeHasReceived() {
+        boolean before = hasReceived;
+        hasReceived = false;
+        return before;
     }
 
     /// Whether an acknowledgement waits for room in the output.

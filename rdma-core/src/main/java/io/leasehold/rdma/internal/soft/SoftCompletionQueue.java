@@ -390,10 +390,15 @@ final class SoftCompletionQueue implements CompletionQueue {
             yielded = yielding.tryYield();
             spent = NicClock.nanos() - start;
         } while (yielded && spent < Math.min(nanos, LOOK_NANOS) && !closed);
+        stopPolling();
+        return Math.max(0, nanos - spent);
+    }
+
+    @Override
+    public void stopPolling() {
         for (PolledWire wire : wires) {
             wire.leave();
         }
-        return Math.max(0, nanos - spent);
     }
 
     @Override

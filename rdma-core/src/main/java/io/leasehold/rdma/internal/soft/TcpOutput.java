@@ -32,6 +32,10 @@ public final class TcpOutput implements FrameOutput {
         return start == end;
     }
 
+    boolean hasOneHeader() {
+        return end - start == Frame.HEADER_BYTES;
+    }
+
     /// When bytes were written last, or there was nothing to write.
     long flushedNanos() {
         return flushedNanos;

@@ -56,6 +56,7 @@ final class TcpWire implements RemoteWire {
     private final Selector selector;
     private final SelectionKey key;
     private final TcpOutput output = new TcpOutput();
+    private final HeldOutput held = new HeldOutput();
     private final FrameRequester requester;
     private final FrameResponder responder;
     private final WireLifeCycle life;
@@ -71,6 +72,7 @@ final class TcpWire implements RemoteWire {
 
     // Under the send lock.
     private boolean owesPong;
+    private boolean isTakingIn;
     // The queue pair has failed: nothing that comes in counts any more, until whoever failed it ends this wire.
     private boolean deaf;
 
@@ -145,14 +147,35 @@ final class TcpWire implements RemoteWire {
         if (life.hasEnded()) {
             return NOTHING;
         }
+        boolean hadInFlight = requester.isWaiting();
         int left = life.fail(requester.pump(limit), false);
-        flush();
+        if (!isTakingIn && !(hadInFlight && left == NOTHING && leavesWriteToThread())) {
+            flush();
+        }
         life.publishInFlight();
         return left;
     }
 
+    /// The thread announces its sleep before it looks at what is held, so one of the two sees the other. Under the send lock.
+    private boolean leavesWriteToThread() {
+        held.holdRequests();
+        return !asleep && !napping;
+    }
+
+    /// Writes what is held. The caller holds no send lock.
+    private void flushHeld() {
+        own.sendLock().lock();
+        try {
+            held.expire();
+            flush();
+        } finally {
+            own.sendLock().unlock();
+        }
+    }
+
     /// Writes what the connection takes; the thread does the rest. Under the send lock.
     private void flush() {
+        held.release();
         try {
             if (!output.flush(channel) && !writesWanted) {
                 writesWanted = true;
@@ -180,6 +203,9 @@ final class TcpWire implements RemoteWire {
         }
         looks++;
         try {
+            if (held.hasRequests()) {
+                flushHeld();
+            }
             if (read()) {
                 int left = takeIn(true);
                 if (left != NOTHING) {
@@ -296,6 +322,9 @@ final class TcpWire implements RemoteWire {
     /// Handles what there is, rests if that is in order, and looks at the clock.
     private void turn() throws IOException {
         life.rethrow();
+        if (held.hasRequests()) {
+            flushHeld();
+        }
         boolean comes = !pollersWork && handle(true);
         nowNanos = NicClock.nanos();
         if (heard) {
@@ -315,7 +344,7 @@ final class TcpWire implements RemoteWire {
         // Also while the peer goes on sending.
         if (life.isNotificationDue() || life.hasEffects()) {
             life.runDeferred();
-        } else if (!comes) {
+        } else if (!comes && !held.hasRequests()) {
             rest();
         }
         if (nowNanos - checkedNanos > tickNanos / 2 || requester.isNotReady()) {
@@ -346,7 +375,7 @@ final class TcpWire implements RemoteWire {
     private void nap() {
         seenLooks = looks;
         napping = true;
-        if (life.isIdle()) {
+        if (life.isIdle() && !held.hasRequests()) {
             LockSupport.parkNanos(this, napNanos);
         }
         napping = false;
@@ -358,9 +387,12 @@ final class TcpWire implements RemoteWire {
     }
 
     private void select() throws IOException {
+        if (!held.isEmpty()) {
+            flushHeld();
+        }
         showInterest(writesWanted);
         asleep = true;
-        if (life.isIdle()) {
+        if (life.isIdle() && held.isEmpty()) {
             selector.select(selected -> { }, tickMillis());
         }
         asleep = false;
@@ -429,13 +461,19 @@ final class TcpWire implements RemoteWire {
                     growFor(input.capacity() + 1);
                 }
             }
+            boolean wasEmpty = output.isEmpty();
             responder.acknowledge();
             if (owesPong && output.put(Frame.PONG, 0, 0, 0)) {
                 owesPong = false;
             }
+            isTakingIn = true;
             left |= own.pumpOn(this);
-            output.flush(channel);
-            writesWanted = !output.isEmpty();
+            boolean acknowledgesSend = responder.takeHasReceived() && wasEmpty && output.hasOneHeader();
+            if (!acknowledgesSend || left != NOTHING || !held.tryHoldAcknowledgement()) {
+                held.release();
+                output.flush(channel);
+                writesWanted = !output.isEmpty();
+            }
             life.publishInFlight();
             return left;
         } catch (IOException | RuntimeException | Error e) {
@@ -443,6 +481,7 @@ final class TcpWire implements RemoteWire {
             leaveToThread(e);
             return NOTHING;
         } finally {
+            isTakingIn = false;
             own.sendLock().unlock();
         }
     }

@@ -31,8 +31,6 @@ import org.jspecify.annotations.Nullable;
 
 /// One control request and what becomes of it. It ends once: with a reply, or with an exception.
 public final class ControlCall {
-    private static final int SPINS = 32;
-
     private final String operation;
     private final Request request;
     private final long startNanos;
@@ -159,25 +157,8 @@ public final class ControlCall {
         }
     }
 
-    /// Waits for the end, at most until the deadline; keeps the interrupt status.
-    ///
-    /// @param poll takes answers in
-    /// @return whether it has ended
-    boolean await(Runnable poll, Lookout lookout) {
-        for (int i = 0; i < SPINS && result == null; i++) {
-            Thread.onSpinWait();
-        }
-        boolean came = lookout.await(() -> {
-            poll.run();
-            return result != null;
-        });
-        if (!came) {
-            park();
-        }
-        return result != null;
-    }
-
-    private void park() {
+    /// Parks until the end, at most until the deadline; keeps the interrupt status.
+    void park() {
         boolean interrupted = false;
         waiter = Thread.currentThread();
         while (result == null) {

@@ -34,8 +34,6 @@ import org.jspecify.annotations.Nullable;
 /// uses. Who lets the lock go takes them.
 public final class ControlChannel {
     private static final System.Logger LOG = System.getLogger(ControlChannel.class.getName());
-    /// For how long to look for an answer: as long as most take a node, if it is for many leases.
-    private static final long LOOK_NANOS = 200_000;
 
     private final LongAdder exchanges = new LongAdder();
     private final SessionState state;
@@ -44,7 +42,7 @@ public final class ControlChannel {
     private final ReentrantLock lock = new ReentrantLock();
     private final AtomicInteger draining = new AtomicInteger();
     private final WorkCompletion completion = new WorkCompletion();
-    private final Lookout lookout = new Lookout(SystemClock.NANOS, LOOK_NANOS);
+    private final WaitPolicy policy = new WaitPolicy();
 
     // Guarded by the lock.
     private final ControlPlaces places = new ControlPlaces();
@@ -172,7 +170,21 @@ public final class ControlChannel {
         } finally {
             unlock();
         }
-        call.await(this::deliver, lookout);
+        await(call);
+    }
+
+    /// Returns whether the call has ended by its deadline.
+    private boolean await(ControlCall call) {
+        if (!policy.await(call, this::poll, 1)) {
+            source.completions().stopPolling();
+            call.park();
+        }
+        return call.hasEnded();
+    }
+
+    private boolean poll(ControlCall call) {
+        deliver();
+        return call.hasEnded();
     }
 
     /// Sends `calls` with as few doorbells as there is room for: one, normally.
@@ -207,7 +219,7 @@ public final class ControlChannel {
 
     /// Waits for the answer of a call that was started.
     public Reply answer(ControlCall call) {
-        if (!call.await(this::deliver, lookout)) {
+        if (!await(call)) {
             giveUp(call);
         }
         return call.reply();

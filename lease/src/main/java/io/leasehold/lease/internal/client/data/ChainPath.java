@@ -284,15 +284,12 @@ public final class ChainPath {
         callbacks.run();
     }
 
-    /// Takes what the completion queue holds, unless a thread is at it: for whoever looks again anyway. Who told the thread that is
-    /// at it to look once more, again and again, would never let it go.
-    void look() {
-        if (draining.compareAndSet(0, 1)) {
-            drainAll();
-        }
+    /// See [CompletionQueue#stopPolling()].
+    void stopPolling() {
+        completions.stopPolling();
     }
 
-    /// As [#look()], again and again until `chain` has ended, at most so many times.
+    /// Takes what the completion queue holds until `chain` has ended, with at most so many polls.
     ///
     /// @return `false` if a thread is at it
     boolean lookFor(WorkChain chain, int looks) {

@@ -1,23 +1,16 @@
 package io.leasehold.lease.internal.client.data;
 
 import io.leasehold.lease.internal.client.control.CallbackQueue;
+import io.leasehold.lease.internal.client.control.WaitPolicy;
 import io.leasehold.lease.internal.time.SystemClock;
-import io.leasehold.rdma.Yielding;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/// Waits for chains, in the way that costs least: a lone caller polls for itself for about as long as a round trip takes; where
-/// many wait, parking costs less than taking turns. Every wait is bounded, and keeps the interrupt status.
+/// Waits for chains as the [WaitPolicy] says. Every wait is bounded, and keeps the interrupt status.
 public final class ChainWaiter {
-    private static final int SPINS = 128;
-    /// And so many more for each operation, for they are carried out one after the other.
-    private static final int SPINS_EACH = 4;
-    /// Looks between two at the clock.
-    private static final int LOOKS = 32;
-    private static final int YIELDS_ALONE = 200;
-    private static final int YIELDS_IN_A_CROWD = 4;
-    /// With more chains than this on the way a caller is better parked.
-    private static final int CROWD = 4;
+    /// Polls of the completion queue between two readings of the clock.
+    private static final int POLLS = Integer.getInteger("x.polls", 8);
     /// A parked caller looks for itself that often: the thread that should tell it may be held up in somebody's callback.
     private static final long LOOK_NANOS = 10_000_000;
     /// What is left for the completions of a pair that was broken because they did not come.
@@ -26,8 +19,8 @@ public final class ChainWaiter {
     private final ChainPath path;
     private final CallbackQueue callbacks;
     private final long timeoutNanos;
-    private final Patience patience = new Patience();
-    private final Yielding yielding = new Yielding();
+    private final WaitPolicy policy = new WaitPolicy();
+    private final Predicate<WorkChain> poll = this::poll;
 
     /// @param timeoutNanos how long an operation may take
     ChainWaiter(ChainPath path, CallbackQueue callbacks, long timeoutNanos) {
@@ -40,53 +33,20 @@ public final class ChainWaiter {
     ///
     /// @return whether it has; `false`: it is on the way still, and [WorkChain#leave] must follow
     public boolean await(WorkChain chain) {
-        boolean alone = path.onTheWay() <= CROWD;
-        for (int i = 0; i < SPINS && !chain.hasEnded(); i++) {
-            // Over shared memory whoever polls fetches the answer itself, sooner than anybody could tell it.
-            if (alone && path.lookFor(chain, SPINS + SPINS_EACH * chain.size())) {
-                callbacks.run();
-                break;
-            }
-            Thread.onSpinWait();
+        if (policy.await(chain, poll, path.onTheWay()) || chain.hasEnded()) {
+            return true;
         }
-        return chain.hasEnded() || alone && lookOn(chain) || poll(chain) || parkUntil(chain, begin(chain) + timeoutNanos) || giveUp(chain);
+        path.stopPolling();
+        return parkUntil(chain, begin(chain) + timeoutNanos) || giveUp(chain);
     }
 
     private static long begin(WorkChain chain) {
         return chain.startNanos != 0 ? chain.startNanos : SystemClock.NANOS.getAsLong();
     }
 
-    /// Looks on without yielding, for as long as that is worth it, and nobody else does.
-    private boolean lookOn(WorkChain chain) {
-        long most = patience.nanos();
-        long start = SystemClock.NANOS.getAsLong();
-        long spent = 0;
-        while (spent < most && !chain.hasEnded()) {
-            if (!path.lookFor(chain, LOOKS)) {
-                return false;
-            }
-            callbacks.run();
-            spent = SystemClock.NANOS.getAsLong() - start;
-        }
-        if (chain.hasEnded()) {
-            patience.paid(spent);
-        } else {
-            patience.wasInVain();
-        }
-        return chain.hasEnded();
-    }
-
     private boolean poll(WorkChain chain) {
-        int yields = path.onTheWay() <= CROWD ? YIELDS_ALONE : YIELDS_IN_A_CROWD;
-        for (int i = 0; i < yields; i++) {
-            path.look();
+        if (!chain.hasEnded() && path.lookFor(chain, POLLS)) {
             callbacks.run();
-            if (chain.hasEnded()) {
-                return true;
-            }
-            if (!yielding.tryYield()) {
-                break;
-            }
         }
         return chain.hasEnded();
     }
@@ -101,7 +61,9 @@ public final class ChainWaiter {
             }
             LockSupport.parkNanos(chain, Math.min(left, LOOK_NANOS));
             interrupted |= Thread.interrupted();
-            path.drain();
+            if (!chain.hasEnded()) {
+                path.drain();
+            }
         }
         chain.waiter = null;
         if (interrupted) {
