@@ -1,5 +1,6 @@
 package io.leasehold.structures;
 
+import com.google.common.base.Preconditions;
 import java.time.Duration;
 import java.util.Objects;
 
@@ -13,6 +14,7 @@ public final class MapBuilder<K, V> {
     private final Codec<K> keys;
     private final Codec<V> values;
     private MapOptions options = MapOptions.defaults();
+    private long expectedSize;
     private boolean recreates;
 
     MapBuilder(Leasehold client, String name, Codec<K> keys, Codec<V> values) {
@@ -38,6 +40,14 @@ public final class MapBuilder<K, V> {
         return options(options.withTimeToLive(timeToLive));
     }
 
+    /// Creates the map with room for so many entries, up to about a million, so that loading it splits no subtable. That takes 12 to 24
+    /// bytes for each at once. The map still grows and shrinks, and one that exists stays as it is.
+    public MapBuilder<K, V> expectedSize(long entries) {
+        Preconditions.checkArgument(entries >= 0, "expectedSize %s is negative", entries);
+        expectedSize = entries;
+        return this;
+    }
+
     /// Keeps values that the handle has read.
     public MapBuilder<K, V> nearCache(NearCache cache) {
         return options(options.withNearCache(cache));
@@ -54,6 +64,6 @@ public final class MapBuilder<K, V> {
     ///
     /// @throws IllegalArgumentException if the map exists with other codecs
     public RemoteHashMap<K, V> open() {
-        return client.own(RemoteHashMap.open(client.session(), name, keys, values, options, recreates));
+        return client.own(RemoteHashMap.open(client.session(), name, keys, values, options, expectedSize, recreates));
     }
 }

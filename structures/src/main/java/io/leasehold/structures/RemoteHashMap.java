@@ -130,16 +130,16 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, AutoClose
     /// @throws IllegalArgumentException if the map exists with other codecs
     public static <K, V> RemoteHashMap<K, V> open(Session session, String name, Codec<K> keys, Codec<V> values,
             MapOptions options) {
-        return open(session, name, keys, values, options, false);
+        return open(session, name, keys, values, options, 0, false);
     }
 
     /// @param recreates whether the handle opens the name again when the map is gone
     static <K, V> RemoteHashMap<K, V> open(Session session, String name, Codec<K> keys, Codec<V> values, MapOptions options,
-            boolean recreates) {
+            long expectedSize, boolean recreates) {
         return new RemoteHashMap<>(StructureKind.MAP.open(
                 new StructureKind.Opening(session, name, options.protection(), options.timeout(), recreates),
                 mayGrow -> MapRoot.bytes(mayGrow ? Math.min(options.maxDepth(), MapRoot.ROOT_DEPTH_MAX) : options.maxDepth()),
-                memory -> MapEngine.of(MapContext.open(name, memory, options, keys, values))));
+                memory -> MapEngine.of(MapContext.open(name, memory, options, keys, values, expectedSize))));
     }
 
     /// Destroys the map `name` with all that is in it. Its open handles and their iterators throw [NoSuchNameException] as soon as they

@@ -79,12 +79,17 @@ public record MapRoot(long address, int seed, SubtableShape shape, int rootDepth
     ///
     /// @throws IllegalArgumentException if it has other codecs, or is no map
     public static MapRoot open(Memory memory, MapOptions options, String keyCodec, String valueCodec) {
+        return open(memory, options, keyCodec, valueCodec, 0);
+    }
+
+    /// As [#open(Memory, MapOptions, String, String)]; a new map gets subtables for `expectedSize` entries.
+    public static MapRoot open(Memory memory, MapOptions options, String keyCodec, String valueCodec, long expectedSize) {
         checkName(keyCodec);
         checkName(valueCodec);
         RetryBudget budget = new RetryBudget(memory.clock(), "opening of a map", options.timeout());
         try (Access access = memory.access()) {
             if (magic(memory, access, budget) == 0) {
-                create(memory, options, keyCodec, valueCodec, budget);
+                create(memory, options, keyCodec, valueCodec, expectedSize, budget);
             }
             // Read after the magic, which is written after all that is read here.
             MemorySegment header = header(memory, access, budget);
@@ -155,7 +160,8 @@ public record MapRoot(long address, int seed, SubtableShape shape, int rootDepth
         return (entry & BLOCK_MASK) * Memory.GRANULE;
     }
 
-    private static void create(Memory memory, MapOptions options, String keyCodec, String valueCodec, RetryBudget budget) {
+    private static void create(Memory memory, MapOptions options, String keyCodec, String valueCodec, long expectedSize,
+            RetryBudget budget) {
         if (memory.rootBytes() < bytes(0)) {
             throw new IllegalArgumentException("a map takes a root of " + bytes(0) + " bytes, this one has " + memory.rootBytes());
         }
@@ -168,7 +174,8 @@ public record MapRoot(long address, int seed, SubtableShape shape, int rootDepth
                 if (magic(memory, access, budget) != 0) {
                     return;
                 }
-                long subtable = firstSubtable(memory, access, shape);
+                int depth = Math.min(rootDepth, FirstSubtables.depthFor(expectedSize, shape));
+                MemorySegment directory = FirstSubtables.write(memory, access, shape, depth);
                 MemorySegment header = Arena.ofAuto().allocate(HEADER_BYTES, Long.BYTES);
                 header.set(INT, SEED_OFFSET, memory.random().nextInt());
                 header.set(INT, SHAPE_OFFSET, shape.groups());
@@ -177,8 +184,8 @@ public record MapRoot(long address, int seed, SubtableShape shape, int rootDepth
                 putName(header, KEY_CODEC_OFFSET, keyCodec);
                 putName(header, VALUE_CODEC_OFFSET, valueCodec);
                 exclusive.write(memory.root(), header);
-                exclusive.writeWord(memory.root() + DEPTH_OFFSET, 0);
-                exclusive.writeWord(memory.root() + ENTRIES_OFFSET, entry(0, subtable));
+                exclusive.writeWord(memory.root() + DEPTH_OFFSET, depth);
+                exclusive.write(memory.root() + ENTRIES_OFFSET, directory);
                 exclusive.writeWord(memory.root(), MAGIC);
                 return;
             } catch (StaleAccess e) {
@@ -186,18 +193,6 @@ public record MapRoot(long address, int seed, SubtableShape shape, int rootDepth
                 budget.retry("create", e);
             }
         }
-    }
-
-    private static long firstSubtable(Memory memory, Access access, SubtableShape shape) {
-        long address = memory.allocate(HeapKind.INDEX, shape.bytes());
-        MemorySegment image = Arena.ofAuto().allocate(shape.bytes(), Long.BYTES);
-        for (int i = 0; i < shape.words(); i += SubtableShape.BUCKET_WORDS) {
-            image.setAtIndex(LONG, i, HeaderWord.live(0, 0));
-        }
-        access.next();
-        access.write(HeapKind.INDEX, address, image);
-        access.execute();
-        return address;
     }
 
     private static long magic(Memory memory, Access access, RetryBudget budget) {

@@ -28,7 +28,13 @@ public record MapContext<K, V>(String name, Memory memory, MapOptions options, M
         SizeCounters counters, LocationCache locations, Hasher64 hasher,
         ExpiryClock expiry, NearEntries near, FormatUpgrade upgrade) {
     public static <K, V> MapContext<K, V> open(String name, Memory memory, MapOptions options, Codec<K> keys, Codec<V> values) {
-        MapRoot root = MapRoot.open(memory, options, keys.name(), values.name());
+        return open(name, memory, options, keys, values, 0);
+    }
+
+    /// Opens the map; a new one gets room for `expectedSize` entries.
+    public static <K, V> MapContext<K, V> open(String name, Memory memory, MapOptions options, Codec<K> keys, Codec<V> values,
+            long expectedSize) {
+        MapRoot root = MapRoot.open(memory, options, keys.name(), values.name(), expectedSize);
         return new MapContext<>(name, memory, options, MapCodecs.of(keys, values), root, new Directory(root),
                 new SizeCounters(root, memory), new LocationCache(options.locationCacheEntries(), memory.random()),
                 Hashing.xxh3_64(root.seed()), new ExpiryClock(memory.nodeClock()), new NearEntries(options.nearCache(), memory.clock()),
