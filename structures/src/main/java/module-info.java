@@ -11,4 +11,6 @@ module io.leasehold.structures {
     requires transitive io.leasehold.lease;
 
     exports io.leasehold.structures;
+
+    provides io.leasehold.lease.call.CallProvider with io.leasehold.structures.internal.provider.StructureProvider;
 }

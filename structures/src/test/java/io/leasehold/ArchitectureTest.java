@@ -45,7 +45,7 @@ final class ArchitectureTest {
             "lease", List.of("time", "protocol", "call", "membership", "node.memory", "node.fabric", "node.grant", "node.call", "node",
                     "client.control", "client.data", "client.call"),
             "structures", List.of("memory", "value", "async", "events", "memory.leased", "handle", "map.layout", "map.state", "map.resize",
-                    "map", "queue.layout", "queue", "counter"));
+                    "map", "queue.layout", "queue", "counter", "provider"));
 
     private static final JavaClasses CLASSES =
             new ClassFileImporter().withImportOption(new ImportOption.DoNotIncludeTests())

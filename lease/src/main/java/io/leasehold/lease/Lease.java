@@ -188,6 +188,14 @@ public final class Lease implements AutoCloseable {
         return session.operations().atomic(Kind.FETCH_AND_ADD, inChain, at, addend, 0);
     }
 
+    /// The same data operations as messages to the node's CPU.
+    ///
+    /// @throws UnsupportedOperationException if the node is of version 0.1.0, or this is [Session#unprotected()] access
+    public TwoSidedAccess twoSided() {
+        return new TwoSidedAccess(this, session.caller(0).filter(_ -> word != null).orElseThrow(
+                () -> new UnsupportedOperationException("node " + address.node() + " offers no two-sided access for " + this)));
+    }
+
     /// Moves the deadline `time` further, by one CAS on the lease word, without the node's CPU.
     ///
     /// @throws LeaseExpiredException if the lease has ended, or would outlive its longest life

@@ -277,6 +277,12 @@ public final class RemoteHeap {
         return core.caller(identity.id());
     }
 
+    /// Whether one call costs less than several dependent one-sided operations. That is so over TCP, where each takes the node's CPU and a
+    /// round trip through the network.
+    public boolean prefersCalls() {
+        return core.prefersCalls();
+    }
+
     /// Whether the node offers calls, and hence [#awaitChange]. This does not ask the node.
     public boolean canAwaitChange() {
         return caller().isPresent();

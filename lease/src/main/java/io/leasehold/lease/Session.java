@@ -1,6 +1,7 @@
 package io.leasehold.lease;
 
 import io.leasehold.lease.call.Caller;
+import io.leasehold.lease.call.Delegation;
 import io.leasehold.lease.internal.protocol.ControlMessage.Allocate;
 import io.leasehold.lease.internal.protocol.ControlMessage.Allocated;
 import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeap;
@@ -40,6 +41,7 @@ import org.jspecify.annotations.Nullable;
 /// frees, creates or destroys ends with [OutcomeUnknownException] if it was sent and not answered. Thread-safe; made for virtual
 /// threads.
 public final class Session implements AutoCloseable {
+    private static final int DELEGATE_SCRATCH_BYTES = 1 << 18;
     private static final Supplier<UUID> RANDOM_IDS = new SecureRandomIds();
 
     private final SessionNodes nodes;
@@ -167,6 +169,28 @@ public final class Session implements AutoCloseable {
     /// Connects to a node through a device that the caller owns and that other sessions may share.
     public static Session connect(RdmaDevice device, EndpointAddress node, SessionOptions options) {
         return connect(device, node, options, RANDOM_IDS);
+    }
+
+    /// Connects a *delegate*: a session inside the node, through which a [io.leasehold.lease.call.CallProvider] works for a client.
+    ///
+    /// It has the client's principal, and the node ends it before it ends the client's session. So the provider can do no more than the
+    /// client, and for no longer. A client has one delegate at a time: a new one ends the previous one. It has no successor, and does not
+    /// count as one of the node's sessions.
+    ///
+    /// @throws LeaseExpiredException if the client's session has ended
+    public static Session connect(Delegation client) {
+        SessionOptions usual = SessionOptions.defaults();
+        SessionOptions options = new SessionOptions(usual.device(), client.principal(), 1, usual.depth(), DELEGATE_SCRATCH_BYTES,
+                usual.connectTimeout(), usual.requestTimeout(), usual.drift(), client.clock());
+        Succession succession = new Succession(client.device(), false, client::node, options,
+                () -> new UUID(client.idPrefix(), RANDOM_IDS.get().getLeastSignificantBits()));
+        succession.forbidSuccessors();
+        // If the client's session ended first, the node has taken this one for an ordinary client, which nothing would end.
+        if (client.whenEnded().isDone()) {
+            succession.close();
+            throw new LeaseExpiredException("the session of the client has ended");
+        }
+        return new Session(succession.first(), true);
     }
 
     /// As [#connect(RdmaDevice, EndpointAddress, SessionOptions)], with a chosen id.
@@ -525,13 +549,12 @@ public final class Session implements AutoCloseable {
         return nodes.only("counts").counts();
     }
 
-    /// How many round trips this session has begun: doorbells of one-sided operations, and batches of control requests. It does not ask
-    /// the node.
+    /// How many round trips this session has begun: doorbells of one-sided operations, batches of control requests, and calls. It does
+    /// not ask the node.
     ///
     /// @throws IllegalStateException if the session is of a cluster: see [#on]
     public long roundTrips() {
-        SessionCore core = nodes.only("roundTrips");
-        return core.path().doorbells() + core.control().exchanges();
+        return nodes.only("roundTrips").roundTrips();
     }
 
     private static NodeReport report(SessionCore core) {

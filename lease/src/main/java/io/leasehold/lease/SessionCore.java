@@ -396,6 +396,14 @@ final class SessionCore {
         return connector.isOffered(Feature.CALLS) ? Optional.of(calls.callerOf(allocation)) : Optional.empty();
     }
 
+    boolean prefersCalls() {
+        return connector.isOffered(Feature.CALLS) && connector.isOverTcp();
+    }
+
+    long roundTrips() {
+        return path.doorbells() + control.exchanges() + calls.started();
+    }
+
     /// The most leases that the node lets the session hold.
     int maxLeases() {
         return welcome.words();

@@ -30,6 +30,7 @@ final class Succession {
     private volatile SessionCore latest;
     private boolean isConnecting;
     private boolean isClosed;
+    private volatile boolean allowsSuccessors = true;
     private @Nullable RuntimeException lastFailure;
 
     /// Connects the first session.
@@ -47,6 +48,10 @@ final class Succession {
 
     SessionCore first() {
         return first;
+    }
+
+    void forbidSuccessors() {
+        allowsSuccessors = false;
     }
 
     /// Whether the latest session is open. If not, this asks for a successor and does not wait.
@@ -72,7 +77,7 @@ final class Succession {
         lock.lock();
         try {
             while (isClosed || !latest.state().isOpen()) {
-                if (isClosed) {
+                if (isClosed || !allowsSuccessors) {
                     throw new IllegalStateException("session is closed; it has no successor at " + first.state().node());
                 }
                 startConnecting();
@@ -104,7 +109,7 @@ final class Succession {
     }
 
     private void startConnecting() {
-        if (!isConnecting && !isClosed && !latest.state().isOpen()) {
+        if (allowsSuccessors && !isConnecting && !isClosed && !latest.state().isOpen()) {
             isConnecting = true;
             SessionCore ended = latest;
             Thread.ofVirtual().name("leasehold-successor").start(() -> succeed(ended));

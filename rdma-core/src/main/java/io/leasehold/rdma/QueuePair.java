@@ -1,6 +1,7 @@
 package io.leasehold.rdma;
 
 import java.time.Duration;
+import java.util.Optional;
 
 /// A reliable-connected queue pair: requests posted to it are carried out in order at one peer.
 ///
@@ -31,6 +32,11 @@ public interface QueuePair extends AutoCloseable {
     /// On such a device, wait for the completions instead of using [SendBatch#fence()] or [SendBatch#afterReads()].
     default boolean hasReliableFence() {
         return true;
+    }
+
+    /// The link of the software fabric that carries the connection; empty on an RDMA device, and before it is connected.
+    default Optional<Link> link() {
+        return Optional.empty();
     }
 
     /// A new reusable builder of send-queue requests for this queue pair. Any number may exist; each is for one thread at a time.

@@ -27,6 +27,7 @@ public final class Leasehold implements AutoCloseable {
     private static final long EMBEDDED_BYTES = 256 << 20;
 
     private final Session session;
+    private final boolean ownsSession;
     /// What the client has opened besides its session, such as an embedded node.
     private final Runnable closeRest;
     /// Weak keys compare by reference, which a map's own `equals` does not, and let go of handles that the program has dropped.
@@ -36,6 +37,11 @@ public final class Leasehold implements AutoCloseable {
     private final AtomicBoolean isClosed = new AtomicBoolean();
 
     private Leasehold(Session session, Runnable closeRest) {
+        this(session, true, closeRest);
+    }
+
+    private Leasehold(Session session, boolean ownsSession, Runnable closeRest) {
+        this.ownsSession = ownsSession;
         this.session = session;
         this.closeRest = closeRest;
     }
@@ -50,6 +56,11 @@ public final class Leasehold implements AutoCloseable {
     /// Starts a node of 256 MiB in this process, which ends with the client.
     public static Leasehold embedded() {
         return builder().embedded(NodeOptions.ofMemory(EMBEDDED_BYTES)).connect();
+    }
+
+    /// Returns a client on a session that the caller owns. Closing the client closes only its handles.
+    public static Leasehold on(Session session) {
+        return new Leasehold(Objects.requireNonNull(session, "session"), false, () -> { });
     }
 
     /// Returns a builder for a client with other options.
@@ -116,7 +127,9 @@ public final class Leasehold implements AutoCloseable {
                 maps.forEach(RemoteHashMap::close);
                 counters.forEach(RemoteAtomicLong::close);
             } finally {
-                session.close();
+                if (ownsSession) {
+                    session.close();
+                }
                 closeRest.run();
             }
         }

@@ -14,6 +14,7 @@ public final class MapBuilder<K, V> {
     private final Codec<K> keys;
     private final Codec<V> values;
     private MapOptions options = MapOptions.defaults();
+    private AccessPath path = AccessPath.AUTOMATIC;
     private long expectedSize;
     private boolean recreates;
 
@@ -53,6 +54,12 @@ public final class MapBuilder<K, V> {
         return options(options.withNearCache(cache));
     }
 
+    /// Forces one-sided operations or calls; by default the link decides.
+    public MapBuilder<K, V> path(AccessPath accessPath) {
+        path = Objects.requireNonNull(accessPath, "path");
+        return this;
+    }
+
     /// Has the handle go on with an empty map when this one is destroyed, or is lost with a restarted node. That suits caches. In a
     /// cluster the handle also discards what the other nodes still hold.
     public MapBuilder<K, V> recreateIfLost() {
@@ -64,6 +71,6 @@ public final class MapBuilder<K, V> {
     ///
     /// @throws IllegalArgumentException if the map exists with other codecs
     public RemoteHashMap<K, V> open() {
-        return client.own(RemoteHashMap.open(client.session(), name, keys, values, options, expectedSize, recreates));
+        return client.own(RemoteHashMap.open(client.session(), name, keys, values, options, path, expectedSize, recreates));
     }
 }

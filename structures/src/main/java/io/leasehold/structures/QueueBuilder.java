@@ -13,6 +13,7 @@ public final class QueueBuilder<E> {
     private final String name;
     private final Codec<E> codec;
     private QueueOptions options = QueueOptions.unbounded();
+    private AccessPath path = AccessPath.AUTOMATIC;
     private boolean isStrict;
     private boolean recreates;
 
@@ -45,6 +46,12 @@ public final class QueueBuilder<E> {
         return this;
     }
 
+    /// Forces one-sided operations or calls; by default the link decides.
+    public QueueBuilder<E> path(AccessPath accessPath) {
+        path = Objects.requireNonNull(accessPath, "path");
+        return this;
+    }
+
     /// Has the handle go on with an empty queue of the same shape when this one is destroyed, or is lost with a restarted node. In a
     /// cluster the handle also discards what the other nodes still hold.
     public QueueBuilder<E> recreateIfLost() {
@@ -56,6 +63,6 @@ public final class QueueBuilder<E> {
     ///
     /// @throws IllegalArgumentException if the queue exists with another codec, or with other options than those set
     public RemoteQueue<E> open() {
-        return client.own(RemoteQueue.open(client.session(), name, codec, options, isStrict, recreates));
+        return client.own(RemoteQueue.open(client.session(), name, codec, options, path, isStrict, recreates));
     }
 }

@@ -31,7 +31,7 @@ import java.util.function.ObjIntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /// A hash map in the memory of a node, or of those of a cluster, shared by all processes that open it by its name, and reached with
-/// one-sided operations only: the node's CPU takes no part in reading or writing.
+/// one-sided operations, or over TCP also by calls: see [AccessPath].
 ///
 /// It is a [ConcurrentMap] with the guarantees of [java.util.concurrent.ConcurrentHashMap]: operations on one key are
 /// linearizable, across processes; iterators are weakly consistent, and return each entry that is present throughout exactly
@@ -55,7 +55,7 @@ import org.jspecify.annotations.Nullable;
 /// in [#mappingCount()], until it is replaced or a janitor removes it: a role that the open, writable handles take in turn. A handle
 /// that has neither written nor read such entries checks for them at growing intervals, at most 32 janitor pauses apart.
 ///
-/// Round trips to the node, where nothing is split and others do not change the same entry:
+/// One-sided round trips to the node, where nothing is split and others do not change the same entry:
 ///
 /// | operation | round trips | if this handle has used the key before and nobody has moved it |
 /// |---|---|---|
@@ -130,16 +130,16 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, AutoClose
     /// @throws IllegalArgumentException if the map exists with other codecs
     public static <K, V> RemoteHashMap<K, V> open(Session session, String name, Codec<K> keys, Codec<V> values,
             MapOptions options) {
-        return open(session, name, keys, values, options, 0, false);
+        return open(session, name, keys, values, options, AccessPath.AUTOMATIC, 0, false);
     }
 
     /// @param recreates whether the handle opens the name again when the map is gone
     static <K, V> RemoteHashMap<K, V> open(Session session, String name, Codec<K> keys, Codec<V> values, MapOptions options,
-            long expectedSize, boolean recreates) {
+            AccessPath path, long expectedSize, boolean recreates) {
         return new RemoteHashMap<>(StructureKind.MAP.open(
                 new StructureKind.Opening(session, name, options.protection(), options.timeout(), recreates),
                 mayGrow -> MapRoot.bytes(mayGrow ? Math.min(options.maxDepth(), MapRoot.ROOT_DEPTH_MAX) : options.maxDepth()),
-                memory -> MapEngine.of(MapContext.open(name, memory, options, keys, values, expectedSize))));
+                memory -> MapEngine.of(MapContext.open(name, memory, options, keys, values, expectedSize), path)));
     }
 
     /// Destroys the map `name` with all that is in it. Its open handles and their iterators throw [NoSuchNameException] as soon as they

@@ -46,7 +46,7 @@ import org.jspecify.annotations.Nullable;
 ///     String job = jobs.poll(1, TimeUnit.SECONDS);
 /// }
 /// ```
-/// All work is done by the clients with one-sided verbs; the node's processor takes no part. Elements go through a [Codec] and
+/// Clients work with one-sided verbs, or over TCP also by calls: see [AccessPath]. Elements go through a [Codec] and
 /// are immutable copies. The queue outlives its sessions, until it is destroyed.
 ///
 /// *Order and atomicity.* `offer`, `put`, `poll`, `take`, `peek` and `remainingCapacity() > 0` as far as `offer` tells are
@@ -102,7 +102,7 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
     ///
     /// @throws IllegalArgumentException if it was created with another codec, or the name is that of another structure
     public static <E> RemoteQueue<E> open(Session session, String name, Codec<E> codec) {
-        return open(session, name, codec, QueueOptions.unbounded(), false, false);
+        return open(session, name, codec, QueueOptions.unbounded(), AccessPath.AUTOMATIC, false, false);
     }
 
     /// Opens the queue `name`, or creates it if there is none.
@@ -110,19 +110,20 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
     /// @throws IllegalArgumentException if it was created with another codec or other options, or the name is that of another
     ///     structure
     public static <E> RemoteQueue<E> open(Session session, String name, Codec<E> codec, QueueOptions options) {
-        return open(session, name, codec, options, true, false);
+        return open(session, name, codec, options, AccessPath.AUTOMATIC, true, false);
     }
 
     /// @param isStrict whether a queue that exists must have been created with `options`
     /// @param recreates whether the handle opens the name again when the queue is gone
-    static <E> RemoteQueue<E> open(Session session, String name, Codec<E> codec, QueueOptions options, boolean isStrict,
+    static <E> RemoteQueue<E> open(Session session, String name, Codec<E> codec, QueueOptions options, AccessPath path, boolean isStrict,
             boolean recreates) {
         // A queue that takes the place of this one must have its shape.
         AtomicReference<@Nullable QueueOptions> found = new AtomicReference<>();
         StructureKind.Opening opening = new StructureKind.Opening(session, name, options.protection(), options.timeout(), recreates);
         Calls<QueueEngine<E>> calls = StructureKind.QUEUE.open(opening, _ -> QueueShape.ROOT_BYTES, memory -> {
             QueueOptions before = found.get();
-            QueueEngine<E> engine = QueueEngine.open(memory, name, codec, before != null ? before : options, isStrict || before != null);
+            QueueEngine<E> engine = QueueEngine.open(memory, name, codec, before != null ? before : options, path,
+                    isStrict || before != null);
             QueueShape stored = engine.shape();
             found.set(new QueueOptions(options.protection(), stored.capacity(), stored.slots(), stored.delivery(),
                     Duration.ofNanos(stored.visibilityNanos()), options.timeout()));
@@ -146,7 +147,7 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
     /// @param isStrict whether a queue that exists must have been created with `options`
     static <E> RemoteQueue<E> on(Memory memory, String name, Codec<E> codec, QueueOptions options, boolean isStrict) {
         try {
-            QueueEngine<E> engine = QueueEngine.open(memory, name, codec, options, isStrict);
+            QueueEngine<E> engine = QueueEngine.open(memory, name, codec, options, AccessPath.ONE_SIDED, isStrict);
             return new RemoteQueue<>(name, Handle.on(name, memory, engine), codec, options.timeout());
         } catch (RuntimeException e) {
             memory.close();

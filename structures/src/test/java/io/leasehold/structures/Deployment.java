@@ -59,6 +59,10 @@ final class Deployment implements AutoCloseable {
         return nodes.stream().mapToInt(node -> node.counts().leases()).sum();
     }
 
+    int sessionsAtNodes() {
+        return nodes.stream().mapToInt(node -> node.counts().sessions()).sum();
+    }
+
     long roundTrips() {
         return sessions.stream().mapToLong(Session::roundTrips).sum();
     }

@@ -43,7 +43,8 @@ final class ExpectedSizeTest {
     @ValueSource(longs = {1, 1_000, Long.MAX_VALUE})
     void theMapStillGrowsAndShrinks(long expectedSize) {
         MapOptions small = MapOptions.defaults().withGroupsPerSubtable(2).withMaxDepth(10);
-        try (Leasehold client = client(); var map = client.map("map", Codec.INT, Codec.INT).options(small).expectedSize(expectedSize).open()) {
+        try (Leasehold client = client();
+                var map = client.map("map", Codec.INT, Codec.INT).options(small).expectedSize(expectedSize).open()) {
             map.putAll(ALL);
             assertThat(client.map("map", Codec.INT, Codec.INT).expectedSize(ENTRIES).open()).isEqualTo(ALL);
             assertThat(map.removeAll(ALL.keySet())).isEqualTo(ENTRIES);

@@ -7,6 +7,7 @@ import io.leasehold.lease.Failures;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.structures.internal.memory.SimulatedMemory;
 import io.leasehold.structures.internal.memory.WatchedMemory;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -102,6 +103,33 @@ class RemoteHashMapDoubtTest {
         assertThatThrownBy(() -> map.put("key", "new")).isInstanceOf(OutcomeUnknownException.class);
 
         assertThat(map.get("key")).isEqualTo("other");
+    }
+
+    @Test
+    void aPutReadsThePreviousValueAgain_whenItsLeaseEndsBehindTheSwap() {
+        map.put("key", "old");
+        List<String> verbs = new ArrayList<>();
+        simulated.faults((verb, _) -> {
+            verbs.add(verb);
+            return verbs.size() == 3 ? SimulatedMemory.Fault.STALE : SimulatedMemory.Fault.NONE;
+        });
+
+        assertThat(map.put("key", "new")).isEqualTo("old");
+
+        assertThat(verbs).containsExactly("WRITE", "CAS", "READ", "READ");
+        assertThat(world.node.allocatedBytes()).isEqualTo(world.bytesOf(1));
+    }
+
+    @Test
+    void aPutThatCannotReadThePreviousValueSaysThatItTookEffect() {
+        map.put("key", "old");
+        MapWorld.before(simulated, "READ"::equals, () -> {
+            throw Failures.noCapacity();
+        });
+
+        assertThatThrownBy(() -> map.put("key", "new")).isInstanceOf(OutcomeUnknownException.class);
+
+        assertThat(other.get("key")).isEqualTo("new");
     }
 
     @Test

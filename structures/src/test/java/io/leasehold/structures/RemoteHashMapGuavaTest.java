@@ -63,7 +63,10 @@ class RemoteHashMapGuavaTest {
     }
 
     private static TestSuite suite(String name, Memory memory, MapOptions options) {
-        RemoteHashMap<String, String> map = RemoteHashMap.on(memory, "guava", Codec.UTF_8, Codec.UTF_8, options);
+        return suite(name, RemoteHashMap.on(memory, "guava", Codec.UTF_8, Codec.UTF_8, options));
+    }
+
+    static TestSuite suite(String name, RemoteHashMap<String, String> map) {
         return ConcurrentMapTestSuiteBuilder.using(new TestStringMapGenerator() {
             @Override
             protected Map<String, String> create(Map.Entry<String, String>[] entries) {

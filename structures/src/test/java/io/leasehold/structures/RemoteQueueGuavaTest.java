@@ -50,7 +50,10 @@ final class RemoteQueueGuavaTest {
     }
 
     static TestSuite suite(String name, Memory memory, QueueOptions options) {
-        RemoteQueue<String> queue = RemoteQueue.on(memory, "guava", Codec.UTF_8, options, true);
+        return suite(name, RemoteQueue.on(memory, "guava", Codec.UTF_8, options, true));
+    }
+
+    static TestSuite suite(String name, RemoteQueue<String> queue) {
         return QueueTestSuiteBuilder.using(new TestStringQueueGenerator() {
             @Override
             protected Queue<String> create(String[] elements) {

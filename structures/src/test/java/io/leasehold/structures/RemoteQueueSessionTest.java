@@ -122,7 +122,7 @@ final class RemoteQueueSessionTest {
         }
     }
 
-    private static void operate(RemoteQueue<Long> queue, History.Log log, Random random, long value) {
+    static void operate(RemoteQueue<Long> queue, History.Log log, Random random, long value) {
         long invoked = log.now();
         if (random.nextBoolean()) {
             boolean isPut = queue.offer(value);

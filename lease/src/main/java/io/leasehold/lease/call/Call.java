@@ -11,6 +11,9 @@ public interface Call {
     /// The name under which the caller's session connected.
     String principal();
 
+    /// The caller's session, for a provider that works on its behalf.
+    Delegation delegation();
+
     /// The kind and name of the target.
     AccessPolicy.Target target();
 

@@ -5,7 +5,7 @@ import java.util.concurrent.CompletableFuture;
 
 /// Calls the providers of a node on one heap or named memory, the *target*. Thread-safe.
 ///
-/// A call never blocks the caller, and the session never repeats it. Calls in flight are not ordered. The caller must not modify a
+/// Starting a call does not block, and the session never repeats it. Calls in flight are not ordered. The caller must not modify a
 /// request until its call has succeeded. Cancelling the future withdraws the call, which may have taken effect all the same. Actions that
 /// depend on the future must be quick and must not wait for other operations of the session.
 ///
@@ -37,4 +37,8 @@ public interface Caller {
     ///
     /// @throws IllegalArgumentException as [#query] does
     CompletableFuture<byte[]> update(String provider, byte[] request, Duration timeout);
+
+    /// Makes a [#query] or an [#update] and waits for it, which saves two thread handoffs. It throws what the future would fail with, and
+    /// keeps the interrupt status.
+    byte[] callAndWait(String provider, byte[] request, boolean isUpdate, Duration timeout);
 }

@@ -25,6 +25,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Relinquish;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reply;
 import io.leasehold.lease.internal.protocol.ControlMessage.Request;
 import io.leasehold.lease.internal.protocol.ControlMessage.Welcome;
+import io.leasehold.lease.internal.protocol.LeaseAccess;
 import io.leasehold.lease.internal.protocol.MalformedMessageException;
 import io.leasehold.rdma.AccessFlag;
 import io.leasehold.rdma.CompletionQueue;
@@ -40,6 +41,7 @@ import io.leasehold.rdma.WorkCompletion;
 import io.leasehold.rdma.WorkCompletionOpcode;
 import io.leasehold.rdma.WorkCompletionStatus;
 import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -91,6 +93,8 @@ public final class BareClient implements AutoCloseable {
     private final List<QueuePair> pairs = new ArrayList<>();
     private final Map<Long, Integer> keys = new HashMap<>();
     private final Welcome welcome;
+    private final @Nullable Map<Integer, Granted> leasesByKey;
+    private @Nullable BareCalls calls;
     private @Nullable SendBatch batch;
     private long lastRequest;
     private long lastAccess;
@@ -116,7 +120,10 @@ public final class BareClient implements AutoCloseable {
     /// Connects and introduces itself; [#ready] makes it one that can touch memory.
     ///
     /// @param modes what becomes of the modes of its requests on their way
-    BareClient(RdmaDevice device, EndpointAddress node, UnaryOperator<LeaseMode> modes) {
+    /// @param leasesByKey for a two-sided client, the leases of all clients: an access with one of these keys becomes a call that names
+    ///        the lease
+    BareClient(RdmaDevice device, EndpointAddress node, UnaryOperator<LeaseMode> modes, @Nullable Map<Integer, Granted> leasesByKey) {
+        this.leasesByKey = leasesByKey;
         this.device = device;
         this.node = node;
         this.modes = modes;
@@ -173,6 +180,13 @@ public final class BareClient implements AutoCloseable {
         wordKey = bound.wordKey();
         keys.clear();
         bound.keys().forEach((LeaseKey key) -> keys.put(key.lease(), key.key()));
+        if (leasesByKey != null) {
+            leasesByKey.remove(wordKey);
+            // A key that the activation has replaced stands for no lease any more.
+            List<Granted> rebound = leasesByKey.values().stream().filter(lease -> keys.containsKey(lease.lease())).toList();
+            leasesByKey.values().removeAll(rebound);
+            rebound.forEach(lease -> leasesByKey.put(key(lease), lease));
+        }
     }
 
     private void postReceive(int slot) {
@@ -266,6 +280,9 @@ public final class BareClient implements AutoCloseable {
                 Math.toIntExact(term.toNanos() / UNIT_NANOS), welcome.maxTermNanos(), patience.toNanos(), false));
         if (reply instanceof Granted granted) {
             keys.put(granted.lease(), granted.key());
+            if (leasesByKey != null) {
+                leasesByKey.put(granted.key(), granted);
+            }
         }
         return reply;
     }
@@ -321,23 +338,27 @@ public final class BareClient implements AutoCloseable {
 
     /// RDMA READ; see [#fetched].
     WorkCompletionStatus read(long address, int key, int lengthBytes) {
-        return complete(requests -> requests.read(++lastAccess, local, ANSWER, lengthBytes, address, key));
+        return complete(LeaseAccess.Verb.READ, address, key, lengthBytes, 0,
+                requests -> requests.read(++lastAccess, local, ANSWER, lengthBytes, address, key));
     }
 
     /// RDMA WRITE of bytes that are all `value`.
     WorkCompletionStatus write(long address, int key, int lengthBytes, byte value) {
         local.memory().asSlice(SOURCE, lengthBytes).fill(value);
-        return complete(requests -> requests.write(++lastAccess, local, SOURCE, lengthBytes, address, key));
+        return complete(LeaseAccess.Verb.WRITE, address, key, lengthBytes, 0,
+                requests -> requests.write(++lastAccess, local, SOURCE, lengthBytes, address, key));
     }
 
     /// Atomic compare-and-swap; see [#previous].
     WorkCompletionStatus compareAndSwap(long address, int key, long expected, long desired) {
-        return complete(requests -> requests.compareAndSwap(++lastAccess, local, ANSWER, address, key, expected, desired));
+        return complete(LeaseAccess.Verb.COMPARE_AND_SWAP, address, key, expected, desired,
+                requests -> requests.compareAndSwap(++lastAccess, local, ANSWER, address, key, expected, desired));
     }
 
     /// Atomic fetch-and-add; see [#previous].
     WorkCompletionStatus fetchAndAdd(long address, int key, long addend) {
-        return complete(requests -> requests.fetchAndAdd(++lastAccess, local, ANSWER, address, key, addend));
+        return complete(LeaseAccess.Verb.FETCH_AND_ADD, address, key, addend, 0,
+                requests -> requests.fetchAndAdd(++lastAccess, local, ANSWER, address, key, addend));
     }
 
     /// Any of the above: a WRITE brings the low byte of `operand`, a compare-and-swap changes `expected` to it, a fetch-and-add
@@ -349,6 +370,20 @@ public final class BareClient implements AutoCloseable {
             case COMPARE_AND_SWAP -> compareAndSwap(address, key, expected, operand);
             case FETCH_AND_ADD -> fetchAndAdd(address, key, operand);
         };
+    }
+
+    private WorkCompletionStatus complete(LeaseAccess.Verb verb, long address, int key, long first, long second,
+            Consumer<SendBatch> oneSided) {
+        Granted lease = leasesByKey == null ? null : leasesByKey.get(key);
+        if (lease == null) {
+            return complete(oneSided);
+        }
+        if (calls == null) {
+            calls = new BareCalls(device, domain, node, id);
+        }
+        MemorySegment data = local.memory().asSlice(SOURCE, verb == LeaseAccess.Verb.WRITE ? first : 0);
+        return calls.access(new LeaseAccess(verb, lease.lease(), address - address(lease.offset()), first, second, data),
+                local.memory().asSlice(ANSWER));
     }
 
     private WorkCompletionStatus complete(Consumer<SendBatch> request) {
@@ -425,6 +460,9 @@ public final class BareClient implements AutoCloseable {
     }
 
     private void free() {
+        if (calls != null) {
+            calls.close();
+        }
         pairs.forEach(QueuePair::close);
         control.close();
         local.close();

@@ -13,6 +13,8 @@ public enum Fabric {
     SHARED_MEMORY(Link.SHARED_MEMORY, false),
     /// One TCP connection a queue pair.
     TCP(Link.TCP, false),
+    /// TCP, where bare clients send their accesses as calls.
+    TWO_SIDED(Link.TCP, false),
     /// The local link at its worst, and clients whose clocks are off by as much as they may be.
     HOSTILE_LOCAL(Link.LOCAL, true),
     /// The TCP link at its worst, and clients whose clocks are off by as much as they may be.

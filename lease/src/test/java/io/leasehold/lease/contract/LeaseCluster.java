@@ -8,12 +8,15 @@ import io.leasehold.lease.PackageAccess;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.lease.internal.protocol.ControlMessage;
+import io.leasehold.lease.internal.protocol.ControlMessage.Granted;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.RdmaDevice;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicLong;
@@ -34,6 +37,7 @@ public final class LeaseCluster implements AutoCloseable {
 
     private final AtomicLong skippedNanos = new AtomicLong();
     private final Setting setting;
+    private final Map<Integer, Granted> leasesByKey = new ConcurrentHashMap<>();
     private final RdmaDevice nodeDevice;
     private final RdmaDevice clientDevice;
     private final MemoryNode node;
@@ -89,7 +93,7 @@ public final class LeaseCluster implements AutoCloseable {
 
     /// A bare client that has introduced itself, for the caller to make ready, and to close or kill.
     BareClient openBareClient(RdmaDevice device) {
-        return new BareClient(device, node.address(), setting.modes());
+        return new BareClient(device, node.address(), setting.modes(), setting.fabric() == Fabric.TWO_SIDED ? leasesByKey : null);
     }
 
     /// A session that lives as long as the cluster.

@@ -84,9 +84,14 @@ public final class CallConnection implements AutoCloseable {
         return queuePair;
     }
 
-    /// Signals `wakeup` whenever [#receive] has something to do, which includes finding the connection broken.
-    public void signal(Wakeup wakeup) {
-        completions.onCompletion(wakeup::signal);
+    /// Runs `handler` whenever [#receive] has something to do, which includes finding the connection broken.
+    public void onCompletion(Runnable handler) {
+        completions.onCompletion(handler);
+    }
+
+    /// See [CompletionQueue#stopPolling()]. Any thread may call it.
+    public void stopPolling() {
+        completions.stopPolling();
     }
 
     /// Passes the frames that have arrived to `receiver`. It takes at most a full completion queue, because later completions signal again.

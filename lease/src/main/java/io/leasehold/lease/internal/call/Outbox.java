@@ -67,7 +67,7 @@ public final class Outbox {
     }
 
     boolean isEmpty() {
-        return lanes.stream().allMatch(SequencedMap::isEmpty);
+        return lanes.get(0).isEmpty() && lanes.get(1).isEmpty() && lanes.get(2).isEmpty();
     }
 
     /// Writes frames after the header of `message`, and returns the length of the message.

@@ -228,7 +228,7 @@ final class ConnectionDesk {
             return CLOSING;
         }
         // One that is being closed may still leave completions.
-        if (connections.size() + closing >= fabric.connectionsMax()) {
+        if (connections.size() + closing - calls.delegations().count() >= fabric.connectionsMax()) {
             return "all " + fabric.connectionsMax() + " control connections of the node are in use; raise maxSessions of its "
                     + "NodeOptions";
         }

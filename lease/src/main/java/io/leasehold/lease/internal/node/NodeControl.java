@@ -70,7 +70,7 @@ public final class NodeControl implements ControlLoop.Turns {
                 this::evict, this::letExpire);
         Leftovers leftovers = new Leftovers(wheel, clock);
         commit = new LeaseCommit(options, leases, fabric, leftovers, memory::leaseEnded);
-        NodeCalls calls = new NodeCalls(options, memory::permitCalls, this::tell, closer);
+        NodeCalls calls = new NodeCalls(options, fabric, memory::permitCalls, this::tell, closer);
         sessions = new SessionTable(options, epoch, fabric, wheel, leases, commit, memory, calls, leftovers, closer, this::tell);
         loop = new ControlLoop("leasehold-node-" + options.node(), clock, this);
         reports = new NodeReports(options, epoch, fabric.backing(), sessions, leases, memory);
@@ -143,7 +143,7 @@ public final class NodeControl implements ControlLoop.Turns {
             turn();
             memory.reclaimAll();
             NodeMemory space = memory.memory();
-            return new NodeCounts(sessions.all().size(), leases.size(), fabric.backing().inUse(),
+            return new NodeCounts(sessions.clientCount(), leases.size(), fabric.backing().inUse(),
                     sessions.all().stream().mapToInt(session -> session.row.inUse()).sum(), leases.claims(),
                     space.bytesOf(AccessPolicy.Kind.SESSION), space.bytesOf(AccessPolicy.Kind.NAMED),
                     space.bytesOf(AccessPolicy.Kind.HEAP), memory.quarantinedBytes(), space.freeBytes(),

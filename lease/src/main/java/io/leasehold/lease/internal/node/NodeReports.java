@@ -46,7 +46,7 @@ final class NodeReports {
                 new NodeReport.Memory(options.memoryBytes(), space.bytesOf(AccessPolicy.Kind.SESSION),
                         space.bytesOf(AccessPolicy.Kind.NAMED), space.bytesOf(AccessPolicy.Kind.HEAP), quarantinedBytes,
                         space.freeBytes()),
-                new NodeReport.InUse(sessions.all().size(), options.maxSessions(), leases.size(), options.maxLeases(),
+                new NodeReport.InUse(sessions.clientCount(), options.maxSessions(), leases.size(), options.maxLeases(),
                         backing.inUse(), leases.claims()),
                 leases.activity().report());
     }

@@ -98,6 +98,11 @@ final class SessionTable {
         return Collections.unmodifiableCollection(sessions.values());
     }
 
+    /// The number of sessions that are no delegates.
+    int clientCount() {
+        return sessions.size() - calls.delegations().count();
+    }
+
     @Nullable NodeSession find(UUID id) {
         return sessions.get(id);
     }
@@ -134,7 +139,13 @@ final class SessionTable {
         if (hello.nodeEpochExpected() != 0) {
             throw sessionEnded();
         }
-        if (sessions.size() == options.maxSessions()) {
+        NodeSession client = calls.delegations().clientOf(hello.session(), hello.principal());
+        if (client != null) {
+            endDelegateOf(client, "another delegate has taken its place");
+            if (calls.delegations().count() == fabric.delegatesMax()) {
+                throw new RefusedException(Reason.OUT_OF_SESSIONS, "the node's device has no room for another delegate");
+            }
+        } else if (clientCount() == options.maxSessions()) {
             throw new RefusedException(Reason.OUT_OF_SESSIONS,
                     "all " + options.maxSessions() + " sessions of the node are in use; raise maxSessions of its NodeOptions");
         }
@@ -152,10 +163,21 @@ final class SessionTable {
             throw new RefusedException(Reason.OUT_OF_SESSIONS, "no protection for another session: " + e.getMessage());
         }
         sessions.put(session.id, session);
-        leases.activity().sessionBegan();
+        if (client != null) {
+            calls.delegations().add(session);
+        } else {
+            leases.activity().sessionBegan();
+        }
         seen(session, clock.getAsLong());
         wheel.set(session.term, session.seenNanos + options.sessionTerm().toNanos());
         return session;
+    }
+
+    private void endDelegateOf(NodeSession client, String why) {
+        NodeSession delegate = calls.delegations().delegateOf(client);
+        if (delegate != null) {
+            end(delegate, why);
+        }
     }
 
     private static RefusedException sessionEnded() {
@@ -370,6 +392,10 @@ final class SessionTable {
     ///
     /// @param why what requests are told that were not answered yet
     void end(NodeSession session, String why) {
+        if (!sessions.containsKey(session.id)) {
+            return;
+        }
+        endDelegateOf(session, why);
         commit.run();
         leases.refuseAll(session, null, Reason.SESSION_ENDED, why);
         session.ended = true;
@@ -387,6 +413,7 @@ final class SessionTable {
         wheel.cancel(session.term);
         activating.remove(session);
         sessions.remove(session.id);
+        calls.delegations().ended(session);
         for (long requestId : session.replies.unanswered()) {
             session.answer(requestId, new Failed(Reason.SESSION_ENDED, ControlCodec.detail(why)));
         }

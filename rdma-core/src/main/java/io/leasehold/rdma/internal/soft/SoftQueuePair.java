@@ -1,6 +1,7 @@
 package io.leasehold.rdma.internal.soft;
 
 import io.leasehold.rdma.EndpointAddress;
+import io.leasehold.rdma.Link;
 import io.leasehold.rdma.MemoryRegion;
 import io.leasehold.rdma.PostStatus;
 import io.leasehold.rdma.QueuePair;
@@ -12,6 +13,7 @@ import io.leasehold.rdma.SendBatch;
 import io.leasehold.rdma.internal.NicClock;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
@@ -76,6 +78,12 @@ public final class SoftQueuePair implements QueuePair {
     public int maxWholeWriteBytes() {
         Wire wire = queues.wire();
         return wire == null ? QueuePair.super.maxWholeWriteBytes() : wire.maxWholeWriteBytes();
+    }
+
+    @Override
+    public Optional<Link> link() {
+        return Optional.ofNullable(queues.wire())
+                .map(wire -> wire instanceof TcpWire ? Link.TCP : wire instanceof RingWire ? Link.SHARED_MEMORY : Link.LOCAL);
     }
 
     @Override

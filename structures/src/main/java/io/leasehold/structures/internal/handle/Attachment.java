@@ -95,6 +95,7 @@ final class Attachment<E extends Engine<E>> {
 
     private void close() {
         try {
+            engine.close();
             memory.close();
         } catch (LeaseException | IllegalStateException e) {
             LOG.log(System.Logger.Level.DEBUG, "a handle could not give back what it held; a sweep will", e);

@@ -12,4 +12,8 @@ public interface Engine<E extends Engine<E>> {
 
     /// Returns the structure's part in one sweep.
     Sweeper sweeper();
+
+    /// Gives back what the engine holds besides its memory, when its last operation has ended.
+    default void close() {
+    }
 }

@@ -60,7 +60,9 @@ public final class Handle<E extends Engine<E>> implements Calls<E> {
             return opening.apply(memory);
         });
         current.noteUse();
-        sweeps.start(() -> current.engine);
+        if (!origin.isDelegated()) {
+            sweeps.start(() -> current.engine);
+        }
     }
 
     /// Returns a handle that uses `memory` until it is closed, and never retries.
@@ -210,6 +212,13 @@ public final class Handle<E extends Engine<E>> implements Calls<E> {
     /// Applies `step` once for a chore of the handle itself, which neither waits for a node nor keeps the handle from being idle.
     public <T extends @Nullable Object> T inBackground(Function<E, T> step) {
         return apply(enter(), step, (engine, function) -> function.apply(engine));
+    }
+
+    /// Applies `step` once for a client, which waits and makes room itself if this fails.
+    public <T extends @Nullable Object> T once(Function<E, T> step) {
+        Attachment<E> attachment = enter();
+        attachment.noteUse();
+        return apply(attachment, step, (engine, function) -> function.apply(engine));
     }
 
     /// The engine that was used last, for what needs no remote memory.

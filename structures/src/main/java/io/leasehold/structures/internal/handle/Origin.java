@@ -18,14 +18,29 @@ public final class Origin {
     private final RemoteHeap heap;
     private final Protection protection;
     private final LeaseTerms terms;
+    private final boolean isDelegated;
     /// All memories number their leases together, so what one has cached tells the next which of its leases are old enough.
     private final AtomicLong grants = new AtomicLong();
 
     public Origin(Session session, RemoteHeap heap, Protection protection, LeaseTerms terms) {
+        this(session, heap, protection, terms, false);
+    }
+
+    /// The origin of a [Service]. Its handle reads no long blocks, and leaves sweeps to the client.
+    public static Origin delegated(Session delegate, RemoteHeap heap, LeaseTerms terms) {
+        return new Origin(delegate, heap, Protection.STRUCTURE, terms, true);
+    }
+
+    private Origin(Session session, RemoteHeap heap, Protection protection, LeaseTerms terms, boolean isDelegated) {
+        this.isDelegated = isDelegated;
         this.session = session;
         this.heap = heap;
         this.protection = protection;
         this.terms = terms;
+    }
+
+    boolean isDelegated() {
+        return isDelegated;
     }
 
     /// The name of the structure's heap, which in a cluster no other structure has had.
@@ -37,7 +52,11 @@ public final class Origin {
     ///
     /// @throws NodeUnavailableException if the root's node is being reconnected, or has restarted
     HeapMemory attach(HeapEvents events) {
-        return attach(protection, events);
+        HeapMemory memory = attach(protection, events);
+        if (isDelegated && memory instanceof LeasedMemory leased) {
+            leased.limitReads(2 * StructureCalls.ENTRY_BYTES_MAX);
+        }
+        return memory;
     }
 
     /// A sweep reads all of the structure, so leases on single blocks would only make it slow.

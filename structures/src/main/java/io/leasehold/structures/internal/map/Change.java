@@ -4,6 +4,7 @@ import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.internal.value.Stored;
 import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -43,6 +44,9 @@ public final class Change<V> implements Intent<V> {
     private boolean wasPresent;
     private Action action = Action.KEEP;
     private boolean isDone;
+    private long slot;
+    private long word;
+    private int blockBytes;
 
     private Change(Kind kind, Codec<V> codec, @Nullable V value, @Nullable Predicate<MemorySegment> expected, long lifeNanos) {
         this.codec = codec;
@@ -113,6 +117,7 @@ public final class Change<V> implements Intent<V> {
         wasPresent = false;
         action = Action.KEEP;
         isDone = false;
+        word = 0;
     }
 
     /// The value before the operation; `null` if there was none, or if the operation does not read it.
@@ -135,6 +140,37 @@ public final class Change<V> implements Intent<V> {
     /// Whether it has its result, so that a retry of its batch must leave it out.
     boolean isDone() {
         return isDone;
+    }
+
+    Kind kind() {
+        return kind;
+    }
+
+    /// Whether it may store its value.
+    boolean hasValue() {
+        return kind.present == Action.WRITE || kind.absent == Action.WRITE;
+    }
+
+    /// Whether it changes an entry that is there.
+    boolean changesPresent() {
+        return kind.present != Action.KEEP;
+    }
+
+    /// Whether it tests the value, which takes the caller's codec.
+    boolean isConditional() {
+        return expected != null;
+    }
+
+    @Override
+    public void located(long newSlot, long newWord, int newBlockBytes) {
+        slot = newSlot;
+        word = newWord;
+        blockBytes = newBlockBytes;
+    }
+
+    /// Writes where the entry is; the word is 0 if that is unknown.
+    void putLocation(ByteBuffer into) {
+        into.putLong(word).putLong(slot).putInt(blockBytes);
     }
 
     /// Whether it only asks for the value.

@@ -47,6 +47,10 @@ sealed interface Intent<V> permits Change, Remapping {
 
     Action absent();
 
+    /// Notes where the entry is after the operation.
+    default void located(long slot, long word, int blockBytes) {
+    }
+
     /// Notes that the operation has ended with the last action.
     default void done() {
     }

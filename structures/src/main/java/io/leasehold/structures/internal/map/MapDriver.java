@@ -3,6 +3,7 @@ package io.leasehold.structures.internal.map;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.OutcomeUnknownException;
+import io.leasehold.structures.internal.handle.CallLink;
 import io.leasehold.structures.internal.map.resize.Resizer;
 import io.leasehold.structures.internal.map.state.MapContext;
 import io.leasehold.structures.internal.memory.Access;
@@ -33,10 +34,12 @@ public final class MapDriver<K, V> {
 
     private final MapContext<K, V> context;
     private final Resizer resizer;
+    private final MapCalls<K, V> calls;
     private final Pool<Run> idle = new Pool<>(POOLED_RUNS);
     private final Pool<RememberedGets<K, V>> idleGets = new Pool<>(POOLED_RUNS);
 
-    public MapDriver(MapContext<K, V> context, Resizer resizer) {
+    MapDriver(MapContext<K, V> context, Resizer resizer, CallLink link) {
+        calls = new MapCalls<>(context, link);
         this.context = context;
         this.resizer = resizer;
     }
@@ -50,6 +53,13 @@ public final class MapDriver<K, V> {
     ///
     /// @param name of the operation, for messages
     public <I extends Intent<V>> I run(String name, K key, I intent) {
+        Intent<V> wanted = intent;
+        if (calls.isUsed() && wanted instanceof Change<V> change) {
+            calls.run(List.of(key), List.of(change));
+            if (change.isDone()) {
+                return intent;
+            }
+        }
         Run run = borrow();
         try {
             run.carryOut(name, key, intent);
@@ -61,6 +71,9 @@ public final class MapDriver<K, V> {
 
     /// The value of an entry, if there is one.
     public @Nullable V get(K key) {
+        if (calls.isUsed()) {
+            return run("get", key, Change.get(context.codecs().values())).previous();
+        }
         Run run = borrow();
         try {
             run.carryOut("get", key, run.get);
@@ -78,6 +91,9 @@ public final class MapDriver<K, V> {
     ///
     /// @param end at most [#BATCH_KEYS] behind `first`
     public void runBatch(String name, List<K> keys, List<Change<V>> changes, int first, int end) {
+        if (calls.isUsed()) {
+            calls.run(keys.subList(first, end), changes.subList(first, end));
+        }
         long all = 0;
         for (int i = first; i < end; i++) {
             all |= changes.get(i).isDone() ? 0 : 1L << i - first;

@@ -1,21 +1,48 @@
 package io.leasehold.structures.internal.map;
 
+import io.leasehold.structures.AccessPath;
+import io.leasehold.structures.internal.handle.CallLink;
 import io.leasehold.structures.internal.handle.Engine;
+import io.leasehold.structures.internal.handle.StructureCalls;
 import io.leasehold.structures.internal.map.resize.Resizer;
 import io.leasehold.structures.internal.map.state.MapContext;
 import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.memory.Sweeper;
 
 /// The operations of a map on one memory. Thread-safe.
-public record MapEngine<K, V>(MapContext<K, V> context, Resizer resizer, MapDriver<K, V> driver) implements Engine<MapEngine<K, V>> {
+public record MapEngine<K, V>(MapContext<K, V> context, Resizer resizer, CallLink link, MapDriver<K, V> driver)
+        implements Engine<MapEngine<K, V>> {
     public static <K, V> MapEngine<K, V> of(MapContext<K, V> context) {
+        return of(context, AccessPath.ONE_SIDED);
+    }
+
+    /// An engine whose operations take `path`.
+    ///
+    /// @throws IllegalArgumentException if they cannot
+    public static <K, V> MapEngine<K, V> of(MapContext<K, V> context, AccessPath path) {
+        // A near cache is filled from the blocks that the handle reads.
+        boolean hasNearCache = context.near().isOn();
+        if (hasNearCache && path == AccessPath.CALLS) {
+            throw new IllegalArgumentException("a handle with a near cache cannot take AccessPath.CALLS");
+        }
+        byte[] description = StructureCalls.describe(StructureCalls.MAP, context.codecs().keys(), context.codecs().values());
+        return of(context, new CallLink(context.memory(), hasNearCache ? AccessPath.ONE_SIDED : path, description,
+                context.options().timeout()));
+    }
+
+    private static <K, V> MapEngine<K, V> of(MapContext<K, V> context, CallLink link) {
         Resizer resizer = new Resizer(context);
-        return new MapEngine<>(context, resizer, new MapDriver<>(context, resizer));
+        return new MapEngine<>(context, resizer, link, new MapDriver<>(context, resizer, link));
     }
 
     @Override
     public MapEngine<K, V> on(Memory memory) {
-        return of(context.on(memory));
+        return of(context.on(memory), link.on(memory));
+    }
+
+    @Override
+    public void close() {
+        link.close();
     }
 
     @Override

@@ -568,7 +568,7 @@ final class MapOperation<K, V> {
         Intent.Action action = intent().present(intent().readsValue() ? view.value() : MemorySegment.NULL);
         if (action == Intent.Action.KEEP) {
             if (!SlotWord.isFrozen(word)) {
-                context.locations().put(tag, address, word, foundBytes, access.began());
+                remember(access, address, word, foundBytes);
                 if (intent().readsValue()) {
                     near.keep(found, foundBytes, address, word, access.since());
                 }
@@ -673,11 +673,16 @@ final class MapOperation<K, V> {
             context.locations().remove(tag);
             hasEmptied = true;
         } else {
-            context.locations().put(tag, address, swap.desired(), block.lengthBytes(), access.began());
+            remember(access, address, swap.desired(), block.lengthBytes());
             block.leave();
         }
         phase = lacksPrevious ? Phase.PREVIOUS : Phase.SETTLE;
         return lacksPrevious || swap.owes() ? MapStep.AGAIN : MapStep.DONE;
+    }
+
+    private void remember(Access access, long slot, long word, int blockBytes) {
+        context.locations().put(tag, slot, word, blockBytes, access.began());
+        intent().located(slot, word, blockBytes);
     }
 
     /// Takes the block that the decision has replaced, and retires it.

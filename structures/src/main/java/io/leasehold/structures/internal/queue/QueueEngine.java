@@ -1,9 +1,12 @@
 package io.leasehold.structures.internal.queue;
 
 import io.leasehold.lease.LeaseException;
+import io.leasehold.structures.AccessPath;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.QueueOptions;
+import io.leasehold.structures.internal.handle.CallLink;
 import io.leasehold.structures.internal.handle.Engine;
+import io.leasehold.structures.internal.handle.StructureCalls;
 import io.leasehold.structures.internal.memory.FormatUpgrade;
 import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.memory.Sweeper;
@@ -26,8 +29,11 @@ public final class QueueEngine<E> implements Engine<QueueEngine<E>> {
     private final QueueTail tail;
     private final QueueHead<E> head;
     private final QueueScan<E> scan;
+    private final CallLink link;
+    private final QueueCalls<E> calls;
 
-    private QueueEngine(Segments segments, RunBlocks<E> blocks, FormatUpgrade upgrade, Duration timeout) {
+    private QueueEngine(Segments segments, RunBlocks<E> blocks, FormatUpgrade upgrade, CallLink link, Duration timeout) {
+        this.link = link;
         this.segments = segments;
         this.blocks = blocks;
         this.upgrade = upgrade;
@@ -36,12 +42,14 @@ public final class QueueEngine<E> implements Engine<QueueEngine<E>> {
         tail = new QueueTail(segments, room, timeout.toNanos());
         head = new QueueHead<>(segments, blocks, timeout.toNanos());
         scan = new QueueScan<>(segments, blocks, timeout.toNanos());
+        calls = new QueueCalls<>(link, blocks.codec(), tail, head);
     }
 
     /// Opens the queue in `memory`, and creates it if there is none.
     ///
     /// @param isStrict whether a queue that exists must have been created with `options`
-    public static <E> QueueEngine<E> open(Memory memory, String name, Codec<E> codec, QueueOptions options, boolean isStrict) {
+    public static <E> QueueEngine<E> open(Memory memory, String name, Codec<E> codec, QueueOptions options, AccessPath path,
+            boolean isStrict) {
         QueueShape asked = QueueShape.of(options, codec);
         QueueShape shape = QueueRoot.open(memory, name, asked, options.timeout());
         if (isStrict) {
@@ -49,13 +57,18 @@ public final class QueueEngine<E> implements Engine<QueueEngine<E>> {
         } else {
             shape.requireCodec(name, codec.name());
         }
+        if (shape.isAcknowledged() && path == AccessPath.CALLS) {
+            throw new IllegalArgumentException("a queue with acknowledged delivery cannot take AccessPath.CALLS");
+        }
+        CallLink link = new CallLink(memory, shape.isAcknowledged() ? AccessPath.ONE_SIDED : path,
+                StructureCalls.describe(StructureCalls.QUEUE, codec), options.timeout());
         return new QueueEngine<>(new Segments(memory, shape), new RunBlocks<>(codec, shape.codecId()),
-                new FormatUpgrade(QueueShape.FORMAT, QueueShape.UPGRADED_FORMAT, options.timeout()), options.timeout());
+                new FormatUpgrade(QueueShape.FORMAT, QueueShape.UPGRADED_FORMAT, options.timeout()), link, options.timeout());
     }
 
     @Override
     public QueueEngine<E> on(Memory memory) {
-        QueueEngine<E> next = new QueueEngine<>(new Segments(memory, segments), blocks, upgrade, timeout);
+        QueueEngine<E> next = new QueueEngine<>(new Segments(memory, segments), blocks, upgrade, link.on(memory), timeout);
         next.tail.continueFrom(tail);
         next.head.continueFrom(head);
         return next;
@@ -64,6 +77,11 @@ public final class QueueEngine<E> implements Engine<QueueEngine<E>> {
     @Override
     public Sweeper sweeper() {
         return new QueueSweeper(segments, timeout);
+    }
+
+    @Override
+    public void close() {
+        link.close();
     }
 
     public Memory memory() {
@@ -89,6 +107,9 @@ public final class QueueEngine<E> implements Engine<QueueEngine<E>> {
     /// @return whether all are
     public boolean put(List<E> elements, AtomicInteger published) {
         segments.memory.requireWritable();
+        if (link.isUsed() && calls.put(elements, published)) {
+            return true;
+        }
         Outgoing<E> outgoing = new Outgoing<>(segments.memory, blocks, upgrade, elements.subList(published.get(), elements.size()));
         boolean mayBePut = true;
         try {
@@ -108,7 +129,15 @@ public final class QueueEngine<E> implements Engine<QueueEngine<E>> {
 
     /// See [QueueHead#take].
     public boolean take(int most, List<Taken<E>> harvest) {
-        return head.take(most, harvest);
+        return link.isUsed() ? calls.take(most, harvest) : head.take(most, harvest);
+    }
+
+    Segments.Place tailPlace() {
+        return tail.place();
+    }
+
+    Segments.Place headPlace() {
+        return head.place();
     }
 
     /// See [QueueHead#vacancy()].

@@ -43,6 +43,9 @@ public final class QueueHead<E> {
     private final ReentrantLock lock = new ReentrantLock();
     private volatile Cursor cursor = Cursor.UNKNOWN;
     private volatile long released;
+    private volatile boolean hasLostRace;
+    /// The cursor at which a call has found the queue empty.
+    private volatile Cursor calledVacancy = Cursor.UNKNOWN;
 
     /// Where the head was last seen, by an access that began at `since`: everything before `position` has been taken.
     ///
@@ -78,11 +81,31 @@ public final class QueueHead<E> {
         released = previous.released;
     }
 
+    /// Whether a take would wait for another thread, or the last one lost a race with another client.
+    boolean isContended() {
+        return hasLostRace || lock.isLocked();
+    }
+
+    /// Where the head was last seen; the segment is 0 if nowhere.
+    Segments.Place place() {
+        Cursor at = cursor;
+        return new Segments.Place(at.segment, at.position);
+    }
+
+    /// Takes the place at which a call has taken an element, or has found none.
+    void follow(Segments.Place place, long since, boolean isVacant) {
+        Cursor at = Cursor.at(place.segment(), since, place.position());
+        calledVacancy = isVacant ? at : Cursor.UNKNOWN;
+        cursor = at;
+        hasLostRace = false;
+    }
+
     /// The words, with their values as last seen, of which one changes when an element comes; none if the queue was not seen empty.
     Map<Long, Long> vacancy() {
         Cursor at = cursor;
         boolean isAtEnd = at.position >= segments.slots();
-        if (at.segment == 0 || !isAtEnd && (at.page == null || at.position >= at.page.end || at.page.runAt(at.position) >= 0)) {
+        boolean isVacant = at.page == null ? at.equals(calledVacancy) : at.position < at.page.end && at.page.runAt(at.position) < 0;
+        if (at.segment == 0 || !isAtEnd && !isVacant) {
             return Map.of();
         }
         Map<Long, Long> words = new HashMap<>();
@@ -181,6 +204,7 @@ public final class QueueHead<E> {
                 LOG.log(Level.WARNING, "took " + harvest.size() + " elements of " + most + ", then failed", e);
                 return false;
             } finally {
+                hasLostRace = race.hasLost();
                 cursor = at;
                 if (at.segment != 0) {
                     segments.noteTaken(at.segment, at.position);

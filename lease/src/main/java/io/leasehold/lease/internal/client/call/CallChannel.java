@@ -1,5 +1,6 @@
 package io.leasehold.lease.internal.client.call;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.LeaseExpiredException;
@@ -9,6 +10,7 @@ import io.leasehold.lease.internal.call.Wakeup;
 import io.leasehold.lease.internal.client.control.CallbackQueue;
 import io.leasehold.lease.internal.client.control.SessionState;
 import io.leasehold.lease.internal.client.control.SessionTimer;
+import io.leasehold.lease.internal.client.control.WaitPolicy;
 import io.leasehold.lease.internal.protocol.CallCodec;
 import io.leasehold.lease.internal.protocol.CallFrame.Request;
 import io.leasehold.lease.internal.protocol.MalformedMessageException;
@@ -16,20 +18,26 @@ import io.leasehold.lease.internal.time.SystemClock;
 import io.leasehold.rdma.RdmaException;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// The calls of a session to its node. Thread-safe.
 ///
-/// Callers only queue their calls. The first one starts a virtual thread, which connects and then owns the connection. It sends whatever
-/// has queued up with one doorbell, and sleeps when there is nothing to do. It ends with the connection, and the next call starts another.
+/// The first call starts a virtual thread, which connects, and closes the connection when it has ended; the next call starts another.
+/// In between, callers and the completion handler take turns to *advance* the connection. A thread that finds another one at it only
+/// queues its call, and that one sends all that have queued up with one doorbell.
 public final class CallChannel {
     private static final System.Logger LOG = System.getLogger(CallChannel.class.getName());
 
@@ -42,6 +50,22 @@ public final class CallChannel {
     private final Queue<Long> withdrawn = new ConcurrentLinkedQueue<>();
     private final Wakeup wakeup = new Wakeup();
     private final AtomicBoolean running = new AtomicBoolean();
+    private final WaitPolicy policy = new WaitPolicy();
+    /// How often the connection is to be advanced. The thread that raises it from 0 does that.
+    private final AtomicInteger turns = new AtomicInteger();
+    private volatile @Nullable Line line;
+
+    /// A connection with its calls.
+    private final class Line {
+        final CallConnection connection;
+        final CallsInFlight inFlight = new CallsInFlight(slots::release);
+        final CallConnection.Receiver receiver = inFlight::receive;
+        @Nullable Throwable failure;
+
+        Line(CallConnection connection) {
+            this.connection = connection;
+        }
+    }
 
     /// Creates a channel that is not connected.
     ///
@@ -64,51 +88,109 @@ public final class CallChannel {
             public CompletableFuture<byte[]> update(String provider, byte[] request, Duration timeout) {
                 return start(new Request(ids.incrementAndGet(), provider, allocation, true, request.length), request, timeout);
             }
+
+            @Override
+            public byte[] callAndWait(String provider, byte[] request, boolean isUpdate, Duration timeout) {
+                long timeoutNanos = SystemClock.nanosOf(timeout);
+                Request header = new Request(ids.incrementAndGet(), provider, allocation, isUpdate, request.length);
+                ClientCall call = admit(header, request, null);
+                enqueue(call);
+                return await(call, timeoutNanos);
+            }
         };
     }
 
-    // The action that is attached to the future cannot fail, so nothing reads the stage that it returns.
-    @SuppressWarnings("FutureReturnValueIgnored")
-    private CompletableFuture<byte[]> start(Request request, byte[] payload, Duration timeout) {
+    /// How many calls the session has started.
+    public long started() {
+        return ids.get();
+    }
+
+    private ClientCall admit(Request request, byte[] payload, @Nullable CallbackQueue completing) {
         CallCodec.checkProviderName(request.provider());
         if (payload.length > Caller.PAYLOAD_BYTES_MAX) {
             throw new IllegalArgumentException(
                     "a request of " + payload.length + " bytes exceeds the limit of " + Caller.PAYLOAD_BYTES_MAX + " bytes");
         }
-        long timeoutNanos = SystemClock.nanosOf(timeout);
-        ClientCall call = new ClientCall(request, payload, state, callbacks);
+        ClientCall call = new ClientCall(request, payload, state, completing);
         if (!slots.tryAcquire()) {
-            return CompletableFuture.failedFuture(CapacityException.of(state.node() + ": " + call.operation() + " was not sent, because the"
-                    + " session has reached its limit of " + Caller.CALLS_MAX + " calls in flight; try again when some have ended"));
+            throw CapacityException.of(state.node() + ": " + call.operation() + " was not sent, because the session has reached its limit"
+                    + " of " + Caller.CALLS_MAX + " calls in flight; try again when some have ended");
         }
-        Future<?> timer = SessionTimer.after(timeoutNanos, () -> {
-            if (call.lose("its timeout passed", null)) {
-                withdraw(call);
-            }
-        });
+        return call;
+    }
+
+    // The action that is attached to the future cannot fail, so nothing reads the stage that it returns.
+    @SuppressWarnings("FutureReturnValueIgnored")
+    private CompletableFuture<byte[]> start(Request request, byte[] payload, Duration timeout) {
+        long timeoutNanos = SystemClock.nanosOf(timeout);
+        ClientCall call;
+        try {
+            call = admit(request, payload, callbacks);
+        } catch (CapacityException e) {
+            return CompletableFuture.failedFuture(e);
+        }
+        Future<?> timer = SessionTimer.after(timeoutNanos, () -> timeOut(call));
         call.future().whenComplete((_, _) -> {
             timer.cancel(false);
             if (call.abandon()) {
                 withdraw(call);
             }
         });
+        enqueue(call);
+        return call.future();
+    }
+
+    private void enqueue(ClientCall call) {
         queued.add(call);
-        if (running.compareAndSet(false, true)) {
+        if (!running.get() && running.compareAndSet(false, true)) {
             Thread.ofVirtual().name("leasehold-calls").start(this::run);
         } else {
-            wakeup.signal();
+            advance();
         }
-        return call.future();
+    }
+
+    // The future of a call holds nothing but the exception that its caller is to get.
+    @SuppressWarnings("UnusedException")
+    private byte[] await(ClientCall call, long timeoutNanos) {
+        if (!policy.await(call, this::poll, Caller.CALLS_MAX - slots.availablePermits())) {
+            Line now = line;
+            if (now != null) {
+                now.connection.stopPolling();
+            }
+        }
+        try {
+            try {
+                return Uninterruptibles.getUninterruptibly(call.future(), timeoutNanos, TimeUnit.NANOSECONDS);
+            } catch (TimeoutException _) {
+                timeOut(call);
+                return Uninterruptibles.getUninterruptibly(call.future());
+            }
+        } catch (ExecutionException e) {
+            throw (RuntimeException) Objects.requireNonNull(e.getCause());
+        }
+    }
+
+    private boolean poll(ClientCall call) {
+        if (!call.future().isDone() && turns.compareAndSet(0, 1)) {
+            takeTurns();
+        }
+        return call.future().isDone();
+    }
+
+    private void timeOut(ClientCall call) {
+        if (call.lose("its timeout passed", null)) {
+            withdraw(call);
+        }
     }
 
     private void withdraw(ClientCall call) {
         withdrawn.add(call.request().call());
-        wakeup.signal();
+        advance();
     }
 
     /// Fails all calls and disconnects, without waiting. The session's state must say that it has ended.
     public void close() {
-        wakeup.signal();
+        advance();
     }
 
     /// Whether the channel may still use the session's device.
@@ -140,14 +222,18 @@ public final class CallChannel {
             }
             return;
         }
-        CallsInFlight inFlight = new CallsInFlight(slots::release);
-        try {
-            serve(connection, inFlight);
-            inFlight.endAll(call -> fail(call, "the session ended", null));
-        } catch (MalformedMessageException | RuntimeException | Error e) {
-            LOG.log(e instanceof RdmaException ? Level.DEBUG : Level.WARNING, () -> state.node() + ": the call connection broke", e);
-            inFlight.endAll(call -> fail(call, "the connection broke", e));
+        Line own = new Line(connection);
+        line = own;
+        connection.onCompletion(this::advance);
+        advance();
+        while (line != null) {
+            wakeup.await();
         }
+        Throwable failure = own.failure;
+        if (failure != null) {
+            LOG.log(failure instanceof RdmaException ? Level.DEBUG : Level.WARNING, state.node() + ": the call connection broke", failure);
+        }
+        own.inFlight.endAll(call -> fail(call, failure == null ? "the session ended" : "the connection broke", failure));
         try {
             connection.close();
         } catch (RuntimeException e) {
@@ -155,19 +241,43 @@ public final class CallChannel {
         }
     }
 
-    private void serve(CallConnection connection, CallsInFlight inFlight) throws MalformedMessageException {
-        connection.signal(wakeup);
-        while (state.isOpen()) {
+    private void advance() {
+        if (turns.getAndIncrement() == 0) {
+            takeTurns();
+        }
+    }
+
+    private void takeTurns() {
+        int seen;
+        do {
+            seen = turns.get();
+            Line now = line;
+            if (now != null && !exchange(now)) {
+                line = null;
+                wakeup.signal();
+            }
+        } while (!turns.compareAndSet(seen, 0));
+    }
+
+    /// Returns false if the connection has ended.
+    private boolean exchange(Line now) {
+        if (!state.isOpen()) {
+            return false;
+        }
+        try {
             // Receiving comes first, so that new calls are not lost with a connection that is already known to be broken.
-            connection.receive(inFlight::receive);
+            now.connection.receive(now.receiver);
             for (Long id = withdrawn.poll(); id != null; id = withdrawn.poll()) {
-                inFlight.withdraw(id);
+                now.inFlight.withdraw(id);
             }
             for (ClientCall call = queued.poll(); call != null; call = queued.poll()) {
-                inFlight.add(call);
+                now.inFlight.add(call);
             }
-            connection.send(inFlight.outbox());
-            wakeup.await();
+            now.connection.send(now.inFlight.outbox());
+            return true;
+        } catch (MalformedMessageException | RuntimeException | Error e) {
+            now.failure = e;
+            return false;
         }
     }
 

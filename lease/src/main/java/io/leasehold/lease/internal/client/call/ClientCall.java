@@ -20,12 +20,13 @@ final class ClientCall {
     private final Request request;
     private final byte[] payload;
     private final SessionState state;
-    private final CallbackQueue callbacks;
+    /// `null` if a thread waits for the call, so that nothing else depends on its future.
+    private final @Nullable CallbackQueue callbacks;
     private final long startNanos = SystemClock.NANOS.getAsLong();
     private final AtomicReference<Phase> phase = new AtomicReference<>(Phase.QUEUED);
     private final CompletableFuture<byte[]> future = new CompletableFuture<>();
 
-    ClientCall(Request request, byte[] payload, SessionState state, CallbackQueue callbacks) {
+    ClientCall(Request request, byte[] payload, SessionState state, @Nullable CallbackQueue callbacks) {
         this.request = request;
         this.payload = payload;
         this.state = state;
@@ -98,7 +99,11 @@ final class ClientCall {
 
     /// The caller's dependent actions must run neither on the connection's thread nor on the timer's.
     private void complete(Runnable completion) {
-        callbacks.add(completion);
-        callbacks.runApart();
+        if (callbacks == null) {
+            completion.run();
+        } else {
+            callbacks.add(completion);
+            callbacks.runApart();
+        }
     }
 }

@@ -11,6 +11,7 @@ import io.leasehold.lease.internal.time.SystemClock;
 import io.leasehold.rdma.AccessFlag;
 import io.leasehold.rdma.CompletionQueue;
 import io.leasehold.rdma.EndpointAddress;
+import io.leasehold.rdma.Link;
 import io.leasehold.rdma.MemoryRegion;
 import io.leasehold.rdma.ProtectionDomain;
 import io.leasehold.rdma.QueuePair;
@@ -26,6 +27,7 @@ import java.util.Deque;
 import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
@@ -58,6 +60,7 @@ public final class Connector implements ControlLine.Source, AutoCloseable {
     private final Set<QueuePair> connecting = new HashSet<>();
     private boolean stopped;
     private volatile Set<Feature> features = Set.of();
+    private volatile boolean isOverTcp;
 
     /// Takes all that a session needs for its life.
     ///
@@ -139,12 +142,18 @@ public final class Connector implements ControlLine.Source, AutoCloseable {
             line.postReceives();
         }, new ConnectionHello(Role.CONTROL, 0, session), deadlineNanos);
         features = Feature.decode(offer);
+        isOverTcp = queuePair.link().equals(Optional.of(Link.TCP));
         return line;
     }
 
     /// Whether the node offered `feature` when it accepted the control queue pair.
     public boolean isOffered(Feature feature) {
         return features.contains(feature);
+    }
+
+    /// Whether the control queue pair runs over the software fabric's TCP link.
+    public boolean isOverTcp() {
+        return isOverTcp;
     }
 
     /// Connects the data queue pair `index`; the node knows the session.

@@ -3,6 +3,7 @@ package io.leasehold.lease.internal.node.call;
 import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.call.CallProvider;
 import io.leasehold.lease.call.Caller;
+import io.leasehold.lease.call.Delegation;
 import io.leasehold.lease.internal.call.Assembly;
 import io.leasehold.lease.internal.call.Outbox;
 import io.leasehold.lease.internal.protocol.AccessBits;
@@ -14,6 +15,7 @@ import io.leasehold.lease.internal.protocol.CallFrame.Refused;
 import io.leasehold.lease.internal.protocol.CallFrame.Request;
 import io.leasehold.lease.internal.protocol.CallFrame.Response;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
+import io.leasehold.lease.internal.protocol.LeaseAccess;
 import io.leasehold.lease.internal.protocol.MalformedMessageException;
 import io.leasehold.lease.internal.protocol.RefusedException;
 import java.util.LinkedHashMap;
@@ -22,6 +24,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Takes the calls of one connection through their stages: assembling the request, authorising it, waiting for the provider, and sending
@@ -31,6 +34,8 @@ final class CallDispatcher {
 
     private final Providers providers;
     private final Permits permits;
+    private final Delegation delegation;
+    private final LeaseAccesses leaseAccesses;
     private final BufferQuota quota;
     private final Executor connectionThread;
     /// A call stays here until its last frame has left the outbox, so the limit on calls also bounds the outbox.
@@ -50,7 +55,10 @@ final class CallDispatcher {
         }
     }
 
-    CallDispatcher(Providers providers, Permits permits, BufferQuota quota, Executor connectionThread) {
+    CallDispatcher(Providers providers, Permits permits, Delegation delegation, LeaseAccesses leaseAccesses, BufferQuota quota,
+            Executor connectionThread) {
+        this.delegation = delegation;
+        this.leaseAccesses = leaseAccesses;
         this.providers = providers;
         this.permits = permits;
         this.quota = quota;
@@ -101,6 +109,11 @@ final class CallDispatcher {
         }
         call.assembly = null;
         Request request = call.request;
+        if (request.provider().equals(LeaseAccess.PROVIDER)) {
+            // The lease is the authority, so the policy has been asked already.
+            start(call, () -> leaseAccesses.serve(assembly.payload()));
+            return;
+        }
         CallProvider provider;
         Set<AccessRight> rights;
         try {
@@ -115,7 +128,8 @@ final class CallDispatcher {
         }
         if (request.isUpdate() || rights.equals(READ_ONLY)) {
             permits.authorise(request.call(), new Permits.Applicant(new Permits.Scope(request.allocation(), AccessBits.mask(rights)),
-                    permit -> start(call, provider, permit, assembly.payload()), refusal -> refuse(call, refusal)));
+                    permit -> start(call, () -> provider.serve(permit.admit(assembly.payload(), delegation))),
+                    refusal -> refuse(call, refusal)));
         } else {
             // The client would report a lost response as a call without effect.
             refuse(call, new RefusedException(Reason.BAD_REQUEST, "the request needs " + rights + ", so it is an update and not a query"));
@@ -124,9 +138,9 @@ final class CallDispatcher {
 
     // The action that is attached to the future only queues a task, so nothing reads the stage that it returns.
     @SuppressWarnings("FutureReturnValueIgnored")
-    private void start(OpenCall call, CallProvider provider, Permit permit, byte[] payload) {
+    private void start(OpenCall call, Supplier<CompletableFuture<byte[]>> work) {
         try {
-            call.work = Objects.requireNonNull(provider.serve(permit.admit(payload)), "the provider returned no future");
+            call.work = Objects.requireNonNull(work.get(), "the provider returned no future");
             call.work.whenComplete((response, failure) -> connectionThread.execute(() -> finish(call, response, failure)));
         } catch (RuntimeException | Error e) {
             end(call, ProviderFailure.afterStart(call.request, e));

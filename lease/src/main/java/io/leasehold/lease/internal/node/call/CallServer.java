@@ -47,7 +47,7 @@ final class CallServer implements Executor {
 
     private void serve(CallDispatcher dispatcher) {
         try {
-            connection.signal(wakeup);
+            connection.onCompletion(wakeup::signal);
             while (!isStopped.get()) {
                 connection.receive(dispatcher::receive);
                 for (Runnable task = tasks.poll(); task != null && !isStopped.get(); task = tasks.poll()) {

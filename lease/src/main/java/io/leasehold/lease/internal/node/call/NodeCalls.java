@@ -7,6 +7,7 @@ import com.google.common.primitives.Ints;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.internal.call.CallConnection;
 import io.leasehold.lease.internal.node.fabric.Closer;
+import io.leasehold.lease.internal.node.fabric.NodeFabric;
 import io.leasehold.lease.internal.node.grant.NodeSession;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
 import io.leasehold.lease.internal.protocol.RefusedException;
@@ -35,18 +36,26 @@ public final class NodeCalls {
     private final Authority authority;
     private final Executor controlThread;
     private final Closer closer;
+    private final NodeFabric fabric;
+    private final Delegations delegations;
     private final Duration permitTerm;
     private final LongSupplier clock;
     private final Providers providers = new Providers();
     private final Semaphore bufferBytes = new Semaphore(Ints.saturatedCast(Runtime.getRuntime().maxMemory() / HEAP_PART));
     private final ListMultimap<NodeSession, CallServer> servers = LinkedListMultimap.create();
 
-    public NodeCalls(NodeOptions options, Authority authority, Executor controlThread, Closer closer) {
+    public NodeCalls(NodeOptions options, NodeFabric fabric, Authority authority, Executor controlThread, Closer closer) {
+        this.fabric = fabric;
+        delegations = new Delegations(fabric, options.clock());
         this.authority = authority;
         this.controlThread = controlThread;
         this.closer = closer;
         permitTerm = Comparators.min(PERMIT_TERM, options.maxTerm());
         clock = options.clock();
+    }
+
+    public Delegations delegations() {
+        return delegations;
     }
 
     /// Takes over a connection that is about to be accepted, in place of the session's previous one.
@@ -60,7 +69,8 @@ public final class NodeCalls {
         CallServer server = new CallServer(connection);
         Permits permits = new Permits(scope -> permit(session, scope), controlThread, server, permitTerm, clock);
         servers.put(session, server);
-        server.start(new CallDispatcher(providers, permits, new BufferQuota(bufferBytes), server),
+        LeaseAccesses accesses = new LeaseAccesses(session, fabric, controlThread);
+        server.start(new CallDispatcher(providers, permits, delegations.of(session), accesses, new BufferQuota(bufferBytes), server),
                 () -> controlThread.execute(() -> servers.get(session).remove(server)));
         return null;
     }

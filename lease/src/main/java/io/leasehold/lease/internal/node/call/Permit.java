@@ -2,6 +2,7 @@ package io.leasehold.lease.internal.node.call;
 
 import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.call.Call;
+import io.leasehold.lease.call.Delegation;
 import java.util.OptionalLong;
 
 /// The policy's consent to calls of one session on one target. Thread-safe.
@@ -19,7 +20,7 @@ public final class Permit {
     /// The call that a provider sees for `request`.
     ///
     /// @throws io.leasehold.lease.NoSuchNameException if the target does not exist any more
-    Call admit(byte[] request) {
+    Call admit(byte[] request, Delegation delegation) {
         memory.requireExists();
         return new Call() {
             @Override
@@ -30,6 +31,11 @@ public final class Permit {
             @Override
             public String principal() {
                 return principal;
+            }
+
+            @Override
+            public Delegation delegation() {
+                return delegation;
             }
 
             @Override

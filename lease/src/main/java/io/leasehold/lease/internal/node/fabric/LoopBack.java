@@ -2,6 +2,7 @@ package io.leasehold.lease.internal.node.fabric;
 
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
+import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.internal.time.SystemClock;
 import io.leasehold.rdma.AccessFlag;
 import io.leasehold.rdma.CompletionQueue;
@@ -16,10 +17,12 @@ import io.leasehold.rdma.SendBatch;
 import io.leasehold.rdma.WorkCompletion;
 import java.lang.System.Logger.Level;
 import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.function.BiConsumer;
 
 /// The node's device connected to itself: the way on which the node changes lease words.
 ///
@@ -101,6 +104,30 @@ public final class LoopBack implements AutoCloseable {
                 done += more;
                 futile = more == 0 ? futile + 1 : 0;
             }
+        }
+    }
+
+    /// Swaps a word of the node's memory for a client, and returns the word before.
+    public long compareAndSwap(MemorySegment word, long expected, long desired) {
+        return atomic(word,
+                (bell, region) -> batch.compareAndSwap(bell, answers, 0, region.address(), region.remoteKey(), expected, desired));
+    }
+
+    /// Adds to a word of the node's memory for a client, and returns the word before.
+    public long fetchAndAdd(MemorySegment word, long addend) {
+        return atomic(word, (bell, region) -> batch.fetchAndAdd(bell, answers, 0, region.address(), region.remoteKey(), addend));
+    }
+
+    /// Unlike the swap of a lease word, it cannot be repeated.
+    private long atomic(MemorySegment word, BiConsumer<Long, MemoryRegion> request) {
+        try (MemoryRegion region = domain.register(word, EnumSet.of(AccessFlag.LOCAL_WRITE, AccessFlag.REMOTE_ATOMIC))) {
+            long bell = ++doorbells << Integer.SIZE;
+            request.accept(bell, region);
+            if (batch.post() == PostStatus.POSTED && awaitLast(bell, 0) == 1) {
+                return answers.memory().get(JAVA_LONG, 0);
+            }
+            reconnect();
+            throw OutcomeUnknownException.of("the node's device did not complete the atomic", null);
         }
     }
 

@@ -44,6 +44,7 @@ public final class NodeFabric implements AutoCloseable {
     private final MemorySegment memory;
     private final Backing backing;
     private final int connectionsMax;
+    private final int delegatesMax;
 
     /// The limits that size the completion queues.
     ///
@@ -65,7 +66,8 @@ public final class NodeFabric implements AutoCloseable {
         int chainEntries = 2 * 2 * limits.roundMax() + 16 * DataPath.STEPS_MAX;
         chainCompletions = open(device.createCompletionQueue(Math.min(chainEntries, completionsMax)));
         connectionsMax = Math.min(options.maxSessions() + CONNECTIONS_SPARE, completionsMax / limits.connectionCompletionsMax());
-        controlCompletions = open(device.createCompletionQueue(connectionsMax * limits.connectionCompletionsMax()));
+        delegatesMax = Math.min(options.maxSessions(), completionsMax / limits.connectionCompletionsMax() - connectionsMax);
+        controlCompletions = open(device.createCompletionQueue((connectionsMax + delegatesMax) * limits.connectionCompletionsMax()));
         Arena arena = Arena.ofShared();
         memory = arena.allocate(options.memoryBytes(), PAGE_BYTES);
         backing = openBacking(options, arena);
@@ -166,6 +168,11 @@ public final class NodeFabric implements AutoCloseable {
     /// Most control connections at one time: so many that their completions surely fit.
     public int connectionsMax() {
         return connectionsMax;
+    }
+
+    /// Most delegates at one time, whose control connections come on top of [#connectionsMax()].
+    public int delegatesMax() {
+        return delegatesMax;
     }
 
     /// A row of lease words for a session.

@@ -100,6 +100,9 @@ public record MapRoot(long address, int seed, SubtableShape shape, int rootDepth
             checkCodec("keys", name(header, KEY_CODEC_OFFSET), keyCodec);
             checkCodec("values", name(header, VALUE_CODEC_OFFSET), valueCodec);
             int rootDepth = header.get(INT, ROOT_DEPTH_OFFSET);
+            if (rootDepth < 0 || Math.max(rootDepth, header.get(INT, MAX_DEPTH_OFFSET)) > HashBits.DEPTH_MAX) {
+                throw new IllegalArgumentException("the map's root is damaged: its directory may be deeper than " + HashBits.DEPTH_MAX);
+            }
             return new MapRoot(memory.root(), header.get(INT, SEED_OFFSET), new SubtableShape(header.get(INT, SHAPE_OFFSET)), rootDepth,
                     Math.max(rootDepth, header.get(INT, MAX_DEPTH_OFFSET)));
         }

@@ -43,6 +43,12 @@ public final class ExpiryClock {
         }
     }
 
+    /// Takes the time by which the other end of a call has judged entries, so that none comes back to life between the two.
+    public void advanceTo(long nanos) {
+        note();
+        latest.accumulateAndGet(nanos, (known, other) -> other - known > 0 ? other : known);
+    }
+
     /// The instant at which an entry expires that is written now.
     ///
     /// @param lifeNanos its time to live, 0 for ever

@@ -16,6 +16,7 @@ import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.RemoteAddress;
 import io.leasehold.lease.RemoteHeap;
 import io.leasehold.lease.Session;
+import io.leasehold.lease.call.Caller;
 import io.leasehold.structures.Protection;
 import io.leasehold.structures.internal.memory.Access;
 import io.leasehold.structures.internal.memory.Exclusive;
@@ -66,6 +67,8 @@ public final class LeasedMemory implements HeapMemory {
     private final @Nullable NewBlocks newBlocks;
     private volatile boolean closed;
     private volatile boolean isWriter;
+    /// Set before the memory is used.
+    private int dataReadBytesMax = Integer.MAX_VALUE;
 
     public LeasedMemory(Session session, RemoteHeap heap, Protection protection, LeaseTerms terms, LongSupplier clock,
             RandomGenerator random) {
@@ -178,6 +181,34 @@ public final class LeasedMemory implements HeapMemory {
         }
     }
 
+    /// Has READs of DATA blocks that are longer than `bytes` fail with a `CapacityException`, before their doorbell.
+    public void limitReads(int bytes) {
+        dataReadBytesMax = bytes;
+    }
+
+    int dataReadBytesMax() {
+        return dataReadBytesMax;
+    }
+
+    /// The way to have the node run operations on this heap; `null` if it cannot, or if the link gains nothing from that.
+    public @Nullable Caller caller(boolean onAnyLink) {
+        return protection == Protection.STRUCTURE && (onAnyLink || heap.prefersCalls()) ? heap.caller().orElse(null) : null;
+    }
+
+    /// Fails as a one-sided operation would before it posts anything. After a pause of this process, or some way into an outage, an update
+    /// thus fails without effect instead of being in doubt. A client that updates stays a writer, so that the node asks it for sweeps.
+    public void prepareCall(boolean isUpdate) {
+        if (isUpdate) {
+            requireWritable();
+            requireWriter();
+            Lease lease = readLease(HeapKind.INDEX, root, leaseNanos()).lease();
+            if (!lease.isLive()) {
+                forget(lease);
+                readLease(HeapKind.INDEX, root, leaseNanos());
+            }
+        }
+    }
+
     @Override
     public List<RemoteHeap> heaps() {
         return List.of(heap);
@@ -285,7 +316,7 @@ public final class LeasedMemory implements HeapMemory {
     }
 
     /// The number of the chunk lease granted last; see [Access#since()].
-    long grants() {
+    public long grants() {
         return chunks.grants();
     }
 

@@ -45,6 +45,10 @@ public final class RunBlocks<E> {
         this.codecId = codecId;
     }
 
+    public Codec<E> codec() {
+        return codec;
+    }
+
     /// The image of a block with the first of `elements`, a multiple of 64 bytes long: of all, unless they are too long together.
     ///
     /// @param elements 1 to [QueueSlot#RUN_MAX]

@@ -1,0 +1,74 @@
+package io.leasehold.lease;
+
+import io.leasehold.lease.call.Caller;
+import io.leasehold.lease.internal.protocol.LeaseAccess;
+import io.leasehold.lease.internal.protocol.LeaseAccess.Verb;
+import java.lang.foreign.MemorySegment;
+import java.time.Duration;
+
+/// The data operations of a [Lease] as messages, which the node's CPU checks against the lease and executes: the two-sided path of
+/// Patronus. Its atomics are atomic with respect to one-sided ones. A refusal costs no queue pair. Thread-safe.
+///
+/// Each operation takes one round trip for every 64 KiB, and fails as that of the lease does. The session repeats none: after a lost
+/// response a read throws [NodeUnavailableException], and the others throw [OutcomeUnknownException].
+public final class TwoSidedAccess {
+    private final Lease lease;
+    private final Caller caller;
+    private final Duration timeout;
+
+    TwoSidedAccess(Lease lease, Caller caller) {
+        this.lease = lease;
+        this.caller = caller;
+        timeout = Duration.ofNanos(lease.session().requestTimeoutNanos());
+    }
+
+    /// See [Lease#read].
+    public void read(long offset, MemorySegment into) {
+        lease.check(AccessRight.READ, offset, into.byteSize());
+        for (long done = 0; done < into.byteSize();) {
+            long bytes = pieceBytes(offset + done, into.byteSize() - done);
+            into.asSlice(done).copyFrom(MemorySegment.ofArray(call(Verb.READ, offset + done, bytes, 0, MemorySegment.NULL)));
+            done += bytes;
+        }
+    }
+
+    /// See [Lease#write(long, MemorySegment)].
+    public void write(long offset, MemorySegment from) {
+        lease.check(AccessRight.WRITE, offset, from.byteSize());
+        long done = 0;
+        try {
+            while (done < from.byteSize()) {
+                long bytes = pieceBytes(offset + done, from.byteSize() - done);
+                call(Verb.WRITE, offset + done, 0, 0, from.asSlice(done, bytes));
+                done += bytes;
+            }
+        } catch (LeaseException e) {
+            throw done == 0 ? e : OutcomeUnknownException.of("the first " + done + " bytes were written; then " + e.getMessage(), e);
+        }
+    }
+
+    /// Pieces end between aligned words, so that they tear none.
+    private long pieceBytes(long offset, long leftBytes) {
+        return Math.min(leftBytes, LeaseAccess.BYTES_MAX - (lease.address().offset() + offset) % Long.BYTES);
+    }
+
+    /// See [Lease#compareAndSwap].
+    public long compareAndSwap(long offset, long expected, long desired) {
+        lease.checkWord(offset);
+        return LeaseAccess.decodeWord(call(Verb.COMPARE_AND_SWAP, offset, expected, desired, MemorySegment.NULL));
+    }
+
+    /// See [Lease#fetchAndAdd].
+    public long fetchAndAdd(long offset, long addend) {
+        lease.checkWord(offset);
+        return LeaseAccess.decodeWord(call(Verb.FETCH_AND_ADD, offset, addend, 0, MemorySegment.NULL));
+    }
+
+    private byte[] call(Verb verb, long offset, long first, long second, MemorySegment data) {
+        if (!lease.isLive()) {
+            throw lease.endedException(verb + " at offset " + offset + " of " + lease);
+        }
+        byte[] request = new LeaseAccess(verb, lease.id(), offset, first, second, data).encode();
+        return caller.callAndWait(LeaseAccess.PROVIDER, request, verb != Verb.READ, timeout);
+    }
+}

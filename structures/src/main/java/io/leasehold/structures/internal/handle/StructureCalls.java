@@ -1,0 +1,113 @@
+package io.leasehold.structures.internal.handle;
+
+import io.leasehold.structures.Codec;
+import java.lang.foreign.MemorySegment;
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Stream;
+
+/// The protocol by which a node runs the operations of a structure for a client. It is big-endian.
+///
+/// ```
+/// request  = version:u8 (Open | Close | Query | Update)
+/// Open     = 1:u8 description               its response holds handle:u64
+/// Close    = 2:u8 handle:u64
+/// Query    = 3:u8 handle:u64 operations
+/// Update   = 4:u8 handle:u64 lane:u8 sequence:u64 operations
+/// response = status:u8 results
+/// bytes    = length:u32 byte*
+/// ```
+///
+/// A client has one update in flight on each *lane*, and numbers them. The node keeps the last response of a lane, so an update that is
+/// sent again after a lost response takes effect once.
+public final class StructureCalls {
+    public static final String PROVIDER = "leasehold.structures";
+    public static final byte VERSION = 1;
+
+    public static final byte OPEN = 1;
+    public static final byte CLOSE = 2;
+    public static final byte QUERY = 3;
+    public static final byte UPDATE = 4;
+
+    /// The results follow.
+    public static final byte DONE = 0;
+    /// Nothing has changed; the client runs the operations one-sidedly.
+    public static final byte DECLINED = 1;
+    /// The operations may have taken effect.
+    public static final byte IN_DOUBT = 2;
+    /// The node has no such handle, and so cannot tell what became of an earlier attempt either.
+    public static final byte NO_HANDLE = 3;
+
+    /// The first byte of a description.
+    public static final byte MAP = 1;
+    public static final byte QUEUE = 2;
+
+    public static final int LANES = 256;
+    /// Longer entries and elements go one-sidedly: their transfer outweighs the round trips, and the node would have to buffer them.
+    public static final int ENTRY_BYTES_MAX = 16 << 10;
+    /// A batch of the longest entries fits twice.
+    public static final int REQUEST_BYTES_MAX = 2 << 20;
+    /// How long the node tries an operation before it declines it.
+    public static final Duration NODE_TIMEOUT = Duration.ofSeconds(1);
+
+    private StructureCalls() {
+    }
+
+    /// Returns the description of a structure of `kind` with these codecs.
+    public static byte[] describe(byte kind, Codec<?>... codecs) {
+        List<byte[]> names = Stream.of(codecs).map(codec -> codec.name().getBytes(StandardCharsets.UTF_8)).toList();
+        ByteBuffer description = ByteBuffer.allocate(1 + names.stream().mapToInt(StructureCalls::sizeOf).sum()).put(kind);
+        names.forEach(name -> putBytes(description, name));
+        return description.array();
+    }
+
+    /// Reads the next codec of a description, as one of that name which passes bytes through.
+    public static Codec<byte[]> getCodec(ByteBuffer description) {
+        return new RawCodec(new String(getBytes(description), StandardCharsets.UTF_8));
+    }
+
+    public static <T> byte[] encode(Codec<T> codec, T value) {
+        byte[] bytes = new byte[codec.encodedBytes(value)];
+        codec.encode(value, MemorySegment.ofArray(bytes));
+        return bytes;
+    }
+
+    public static int sizeOf(byte[] bytes) {
+        return Integer.BYTES + bytes.length;
+    }
+
+    public static void putBytes(ByteBuffer into, byte[] bytes) {
+        into.putInt(bytes.length).put(bytes);
+    }
+
+    /// Reads what [#putBytes] wrote, and throws [BufferUnderflowException] if it is cut short.
+    public static byte[] getBytes(ByteBuffer from) {
+        int length = from.getInt();
+        if (length < 0 || length > from.remaining()) {
+            throw new BufferUnderflowException();
+        }
+        byte[] bytes = new byte[length];
+        from.get(bytes);
+        return bytes;
+    }
+
+    private record RawCodec(String name) implements Codec<byte[]> {
+        @Override
+        public int encodedBytes(byte[] value) {
+            return value.length;
+        }
+
+        @Override
+        public void encode(byte[] value, MemorySegment into) {
+            Codec.BYTES.encode(value, into);
+        }
+
+        @Override
+        public byte[] decode(MemorySegment from) {
+            return Codec.BYTES.decode(from);
+        }
+    }
+}
