@@ -112,7 +112,7 @@ class RemoteHashMapTest {
             watched.put("key", "value");
 
             assertThat(cost(() -> watched.get("key"))).isEqualTo(1);
-            assertThat(cost(() -> watched.put("key", "1"))).isEqualTo(2);
+            assertThat(cost(() -> watched.put("key", "1"))).isEqualTo(1);
             assertThat(cost(() -> watched.set("key", "2"))).isEqualTo(1);
             assertThat(cost(() -> watched.replace("key", "3"))).isEqualTo(2);
             assertThat(cost(() -> watched.compute("key", (key, value) -> value + "4"))).isEqualTo(2);

@@ -99,7 +99,7 @@ public final class YcsbBinding extends DB {
     }
 
     @Override
-    @SuppressWarnings("JdkObsolete") // The signature is YCSB's.
+    @SuppressWarnings({"JdkObsolete", "NonApiType"}) // The signature is YCSB's.
     public Status scan(String table, String first, int count, Set<String> fields, Vector<HashMap<String, ByteIterator>> result) {
         return Status.NOT_IMPLEMENTED;
     }

@@ -8,6 +8,8 @@ import org.jspecify.annotations.Nullable;
 public interface EverydayStore extends AutoCloseable {
     /// How a process reaches the server.
     interface Opener extends Serializable {
+        /// Connects.
+        ///
         /// @param sessions how many clients share the threads, where the server's library has such
         EverydayStore open(int sessions);
     }

@@ -11,6 +11,7 @@ import io.leasehold.lease.internal.protocol.CallFrame;
 import io.leasehold.lease.internal.protocol.ConnectionHello;
 import io.leasehold.lease.internal.protocol.ControlCodec;
 import io.leasehold.lease.internal.protocol.ControlMessage;
+import io.leasehold.lease.internal.protocol.LeaseAccess;
 import io.leasehold.lease.internal.protocol.MalformedMessageException;
 import io.leasehold.rdma.EndpointAddress;
 import java.lang.foreign.MemorySegment;
@@ -41,6 +42,8 @@ public final class LeaseDecoders {
                         new CallFrame.Refused(3, new ControlMessage.Failed(ControlMessage.Reason.CONFLICT, "later")))), 256))),
                 new Decoder("wait for a change", LeaseDecoders::awaitChange,
                         List.of(new AwaitChange(1000, List.of(new AwaitChange.Word(64, 7))).encode())),
+                new Decoder("two-sided access", LeaseDecoders::access,
+                        List.of(new LeaseAccess(LeaseAccess.Verb.WRITE, 1, 8, 0, 0, MemorySegment.ofArray(new byte[3])).encode())),
                 new Decoder("connection request", LeaseDecoders::hello,
                         List.of(new ConnectionHello(ConnectionHello.Role.DATA, 3, id).encode())),
                 new Decoder("cluster.conf", bytes -> RendezvousDecoders.file(bytes, file -> ClusterConf.read(file).memoryNodes()),
@@ -71,6 +74,16 @@ public final class LeaseDecoders {
             // Refused.
             return;
         }
+    }
+
+    private static void access(byte[] bytes) {
+        LeaseAccess access;
+        try {
+            access = LeaseAccess.decode(bytes);
+        } catch (MalformedMessageException e) {
+            return;
+        }
+        promise(Arrays.equals(access.encode(), bytes), "an access has one form");
     }
 
     private static void awaitChange(byte[] bytes) {

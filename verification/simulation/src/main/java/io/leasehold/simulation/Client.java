@@ -2,6 +2,7 @@ package io.leasehold.simulation;
 
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.Session;
+import io.leasehold.structures.AccessPath;
 import io.leasehold.testkit.history.History;
 import io.leasehold.testkit.history.Operation;
 import io.leasehold.testkit.history.Operation.Kind;
@@ -54,6 +55,10 @@ final class Client {
         this.device = device;
         this.chance = chance;
         this.log = log;
+    }
+
+    AccessPath path(boolean someCall) {
+        return someCall && number % 2 == 1 ? AccessPath.CALLS : AccessPath.ONE_SIDED;
     }
 
     /// Its session, which lives until the client has lost it.

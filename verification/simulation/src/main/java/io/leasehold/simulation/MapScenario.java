@@ -1,6 +1,7 @@
 package io.leasehold.simulation;
 
 import io.leasehold.structures.Codec;
+import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.MapOptions;
 import io.leasehold.structures.RemoteHashMap;
 import io.leasehold.testkit.history.Linearizability;
@@ -17,6 +18,7 @@ final class MapScenario {
     private final int keys;
     private Codec<Long> values = Codec.LONG;
     private boolean isSwept;
+    private boolean isCalled;
 
     MapScenario(Stage stage, MapOptions options, int keys) {
         this.stage = stage;
@@ -41,6 +43,12 @@ final class MapScenario {
                 first.insists(() -> first.does(Kind.PUT, key, value, NONE, () -> orNone(map(first).put(key, value))));
             }
         });
+        return this;
+    }
+
+    /// Has every other client take [AccessPath#CALLS].
+    MapScenario called() {
+        isCalled = true;
         return this;
     }
 
@@ -72,7 +80,8 @@ final class MapScenario {
     }
 
     private RemoteHashMap<String, Long> map(Client client) {
-        return client.opened(session -> RemoteHashMap.open(session, "map", Codec.UTF_8, values, options));
+        return client.opened(session -> Leasehold.on(session).map("map", Codec.UTF_8, values).options(options)
+                .path(client.path(isCalled)).open());
     }
 
     private void one(Client client, RemoteHashMap<String, Long> map) {

@@ -2,6 +2,7 @@ package io.leasehold.simulation;
 
 import io.leasehold.lease.LeaseException;
 import io.leasehold.structures.Codec;
+import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.QueueOptions;
 import io.leasehold.structures.RemoteQueue;
 import io.leasehold.testkit.history.FifoQueue;
@@ -30,6 +31,7 @@ final class QueueScenario {
     private final QueueOptions options;
     private Codec<Long> values = Codec.LONG;
     private boolean isSwept;
+    private boolean isCalled;
     private final Set<Long> removed = new HashSet<>();
     /// Those of which nobody knows.
     private final Set<Long> perhapsRemoved = new HashSet<>();
@@ -43,6 +45,12 @@ final class QueueScenario {
     QueueScenario swept() {
         values = Upkeep.LONG_VALUES;
         isSwept = true;
+        return this;
+    }
+
+    /// Has every other client take [AccessPath#CALLS].
+    QueueScenario called() {
+        isCalled = true;
         return this;
     }
 
@@ -74,7 +82,7 @@ final class QueueScenario {
     }
 
     private RemoteQueue<Long> queue(Client client) {
-        return client.opened(session -> RemoteQueue.open(session, QUEUE, values, options));
+        return client.opened(session -> Leasehold.on(session).queue(QUEUE, values).options(options).path(client.path(isCalled)).open());
     }
 
     private void one(Client client) {

@@ -143,7 +143,7 @@ final class SessionTable {
         if (client != null) {
             endDelegateOf(client, "another delegate has taken its place");
             if (calls.delegations().count() == fabric.delegatesMax()) {
-                throw new RefusedException(Reason.OUT_OF_SESSIONS, "the node's device has no room for another delegate");
+                throw new RefusedException(Reason.OUT_OF_SESSIONS, "the node has no room for another delegate");
             }
         } else if (clientCount() == options.maxSessions()) {
             throw new RefusedException(Reason.OUT_OF_SESSIONS,

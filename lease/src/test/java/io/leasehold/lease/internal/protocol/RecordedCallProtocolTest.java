@@ -15,6 +15,8 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /// Pins the bytes of call protocol 1. Peers of other versions rely on them, so a recording never changes.
 final class RecordedCallProtocolTest {
@@ -68,5 +70,17 @@ final class RecordedCallProtocolTest {
         assertThat(AwaitChange.decode(recorded)).isEqualTo(request);
         assertThat(AwaitChange.encodeResponse(false)).isEqualTo(bytes("00"));
         assertThat(AwaitChange.encodeResponse(true)).isEqualTo(bytes("01"));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"READ, 01", "WRITE, 02", "COMPARE_AND_SWAP, 03", "FETCH_AND_ADD, 04"})
+    void aTwoSidedAccessKeepsItsBytes(LeaseAccess.Verb verb, String code) throws MalformedMessageException {
+        String data = verb == LeaseAccess.Verb.WRITE ? "abcd" : "";
+        byte[] recorded = bytes(code + " 0700000000000000 4000000000000000 0200000000000000 feffffffffffffff" + data);
+
+        assertThat(LeaseAccess.PROVIDER).isEqualTo("leasehold.lease");
+        assertThat(new LeaseAccess(verb, 7, 0x40, 2, -2, MemorySegment.ofArray(bytes(data))).encode()).isEqualTo(recorded);
+        assertThat(LeaseAccess.decode(recorded).encode()).isEqualTo(recorded);
+        assertThat(LeaseAccess.encodeWord(2)).isEqualTo(bytes("0200000000000000"));
     }
 }

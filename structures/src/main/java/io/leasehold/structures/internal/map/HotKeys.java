@@ -127,7 +127,7 @@ public final class HotKeys<K, V> {
 
         private @Nullable State<V> apply(State<V> seen) {
             Stored<V> stored = seen.stored();
-            return stateOf(stored == null ? whenAbsent : () -> whenPresent.apply(codecs.values().decode(stored.bytes())));
+            return stateOf(() -> stored == null ? whenAbsent.get() : whenPresent.apply(codecs.values().decode(stored.bytes())));
         }
 
         /// Returns `null` if the value is unfit for a group. A failure may be due to a value that the entry never gets, so only an

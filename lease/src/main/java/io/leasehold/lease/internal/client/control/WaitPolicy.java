@@ -20,9 +20,10 @@ public final class WaitPolicy {
     /// About as long as it takes to be woken.
     static final long YIELD_NANOS = 200_000;
     private static final int SKIPS_MAX = 16;
-    private static final int CROWD = Integer.getInteger("x.crowd", 2);
-    private static final int CROWD_YIELDS = Integer.getInteger("x.yields", 4);
-    private static final int VIRTUAL_YIELDS = Integer.getInteger("x.vyields", 0);
+    public static volatile int CROWD = 2;
+    public static volatile int CROWD_YIELDS = 4;
+    public static volatile int VIRTUAL_YIELDS = 0;
+    public static volatile int POLLS = 8;
 
     private final LongSupplier clock;
     private final BooleanSupplier yielding;
@@ -49,7 +50,7 @@ public final class WaitPolicy {
     /// @param waiters about how many callers wait on the same connection, this one included
     /// @return whether the response has come
     public <T> boolean await(T request, Predicate<T> poll, int waiters) {
-        if (waiters > cores) {
+        if (waiters > CROWD) {
             for (int i = Thread.currentThread().isVirtual() ? VIRTUAL_YIELDS : CROWD_YIELDS; i > 0 && yielding.getAsBoolean(); i--) {
                 if (poll.test(request)) {
                     return true;

@@ -45,7 +45,7 @@ public final class ChainWaiter {
     }
 
     private boolean poll(WorkChain chain) {
-        if (!chain.hasEnded() && path.lookFor(chain, POLLS)) {
+        if (!chain.hasEnded() && path.lookFor(chain, WaitPolicy.POLLS)) {
             callbacks.run();
         }
         return chain.hasEnded();

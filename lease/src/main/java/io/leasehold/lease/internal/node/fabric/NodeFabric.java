@@ -29,6 +29,8 @@ import java.util.UUID;
 public final class NodeFabric implements AutoCloseable {
     /// Control connections beyond one for each session: of clients about to introduce themselves, and of sessions that come back.
     private static final int CONNECTIONS_SPARE = 64;
+    /// Each takes about a mebibyte of the node's process. Further clients work one-sidedly.
+    private static final int DELEGATES_MAX = 256;
     private static final long PAGE_BYTES = 4096;
 
     private static final System.Logger LOG = System.getLogger(NodeFabric.class.getName());
@@ -66,7 +68,8 @@ public final class NodeFabric implements AutoCloseable {
         int chainEntries = 2 * 2 * limits.roundMax() + 16 * DataPath.STEPS_MAX;
         chainCompletions = open(device.createCompletionQueue(Math.min(chainEntries, completionsMax)));
         connectionsMax = Math.min(options.maxSessions() + CONNECTIONS_SPARE, completionsMax / limits.connectionCompletionsMax());
-        delegatesMax = Math.min(options.maxSessions(), completionsMax / limits.connectionCompletionsMax() - connectionsMax);
+        delegatesMax = Math.min(Math.min(DELEGATES_MAX, options.maxSessions()),
+                completionsMax / limits.connectionCompletionsMax() - connectionsMax);
         controlCompletions = open(device.createCompletionQueue((connectionsMax + delegatesMax) * limits.connectionCompletionsMax()));
         Arena arena = Arena.ofShared();
         memory = arena.allocate(options.memoryBytes(), PAGE_BYTES);

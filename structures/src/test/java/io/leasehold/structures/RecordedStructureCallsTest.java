@@ -1,0 +1,78 @@
+package io.leasehold.structures;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import java.util.HexFormat;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/// Version 1 of the structure calls, as a node understands it. A dot in a response stands for a digit of an address.
+final class RecordedStructureCallsTest {
+    /// The codec `raw`.
+    private static final String CODEC = "00000003 726177";
+    private static final Codec<Integer> RAW = Codec.of("raw", (value, out) -> out.putInt(value), CodecInput::getInt);
+    private static final String SERVICE = "0000000000000001";
+    private static final String NO_TIME = "00 0000000000000000";
+    private static final String FOR_EVER = "0000000000000000";
+    private static final String KEY = "00000001 6b";
+    private static final String LOCATION = "................ ................ ........";
+    private static final String PLACE = "................ ";
+
+    private final Leasehold client = Leasehold.embedded();
+    private int sequence;
+
+    @AfterEach
+    void close() {
+        client.close();
+    }
+
+    private void expect(String request, String response) {
+        byte[] bytes = client.session().openHeap("recorded").caller().orElseThrow()
+                .callAndWait("leasehold.structures", HexFormat.of().parseHex(request.replace(" ", "")), true, Duration.ofSeconds(60));
+        assertThat(HexFormat.of().formatHex(bytes)).as(request).matches(response.replace(" ", ""));
+    }
+
+    private String update(String operations) {
+        return "01 04" + SERVICE + "00" + HexFormat.of().toHexDigits((long) ++sequence) + operations;
+    }
+
+    private String change(String kind, String value) {
+        return update(NO_TIME + "01" + kind + FOR_EVER + KEY + value);
+    }
+
+    private static String result(String outcome, String previous) {
+        return "00" + NO_TIME + outcome + LOCATION + previous;
+    }
+
+    @Test
+    void aMap() {
+        client.map("recorded", RAW, RAW).open();
+        expect("01 01 01" + CODEC + CODEC, "00" + SERVICE);
+        expect(change("05", "00000001 0a"), result("01", "00000000"));
+        expect(change("04", "00000001 0a"), result("01", "00000000"));
+        expect(change("04", "00000001 0b"), result("02", "00000001 0a"));
+        String put = change("02", "00000001 0c");
+        expect(put, result("02", "00000001 0a"));
+        expect(put, result("02", "00000001 0a"));
+        expect(change("03", "00000001 0d"), result("02", "00000000"));
+        expect(put, "02");
+        expect("01 03" + SERVICE + NO_TIME + "02 00" + FOR_EVER + KEY + "00000000 01" + FOR_EVER + KEY + "00000000",
+                result("02", "00000001 0d") + "02" + LOCATION + "00000000");
+        expect("01 03" + SERVICE + NO_TIME + "01 07" + FOR_EVER + KEY + "00000000", "01");
+        expect(change("06", "00000000"), result("02", "00000001 0d"));
+        expect(change("07", "00000000"), result("01", "00000000"));
+        expect("01 02" + SERVICE, "00");
+        expect(put, "03");
+    }
+
+    @Test
+    void aQueue() {
+        client.queue("recorded", RAW).open();
+        expect("01 01 02" + CODEC, "00" + SERVICE);
+        expect(update("01 02 00000001 0a 00000001 0b"), "00 02" + PLACE + "00000002");
+        expect(update("02"), "00 01" + PLACE + "00000001 00000001 0a");
+        expect(update("02"), "00 02" + PLACE + "00000002 00000001 0b");
+        expect(update("02"), "00 00" + PLACE + "00000002");
+    }
+}
