@@ -270,6 +270,13 @@ public final class Lease implements AutoCloseable {
         }
     }
 
+    /// Relinquishes at once, without waiting for the node: for leases that others may be waiting for.
+    public void relinquishNow() {
+        if (leave()) {
+            session.relinquishNow(id);
+        }
+    }
+
     /// Ends the lease for this holder.
     ///
     /// @return whether the node has to be told

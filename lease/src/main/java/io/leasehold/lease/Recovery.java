@@ -74,9 +74,9 @@ final class Recovery {
         path.onDrained(this::recover);
     }
 
-    /// Connects all pairs and activates the first.
+    /// Connects and activates the first pair. The first [#inspect()] has the spares connected.
     void start(long deadlineNanos) {
-        spares.connectAll(deadlineNanos);
+        spares.connectFirst(deadlineNanos);
         activate(deadlineNanos);
     }
 

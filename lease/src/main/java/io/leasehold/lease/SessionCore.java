@@ -315,6 +315,11 @@ final class SessionCore {
         }
     }
 
+    void relinquishNow(long lease) {
+        relinquishLater(lease);
+        departures.flush();
+    }
+
     /// When a request made now must have been answered.
     long deadline() {
         return SystemClock.NANOS.getAsLong() + timeoutNanos;

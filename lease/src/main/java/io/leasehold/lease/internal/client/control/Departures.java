@@ -73,7 +73,8 @@ public final class Departures {
         }
     }
 
-    private void flush() {
+    /// Sends what has been gathered.
+    public void flush() {
         List<Long> gathered;
         synchronized (this) {
             gathered = leaving;

@@ -41,17 +41,9 @@ public final class SparePairs {
         connecting = new boolean[count];
     }
 
-    /// Connects all, at the start of a session.
-    public void connectAll(long deadlineNanos) {
-        for (int index = 0; index < spares.length; index++) {
-            QueuePair queuePair = connector.connectData(index, deadlineNanos);
-            lock.lock();
-            try {
-                spares[index] = queuePair;
-            } finally {
-                lock.unlock();
-            }
-        }
+    /// Connects the pair that a new session activates. The others follow in the background, by [#connectMissing()].
+    public void connectFirst(long deadlineNanos) {
+        add(0, connector.connectData(0, deadlineNanos));
     }
 
     /// A spare that is taken and has left the spares.

@@ -1,12 +1,13 @@
 package io.leasehold.structures.internal.map.state;
 
-import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.leasehold.structures.NearCache;
 import io.leasehold.structures.internal.map.layout.HashBits;
 import io.leasehold.structures.internal.map.layout.SlotWord;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -25,7 +26,7 @@ public final class NearEntries {
     private final boolean isValidated;
     private final long stalenessNanos;
     private final LongSupplier clock;
-    private final Cache<Long, Entry> entries;
+    private final ConcurrentMap<Long, Entry> entries;
     private final AtomicLongArray begun;
     private final AtomicLongArray ended;
 
@@ -51,7 +52,9 @@ public final class NearEntries {
         };
         stalenessNanos = cache instanceof NearCache.Within within ? within.staleness().toNanos() : 0;
         // In the caller's thread: there is little to do, and a simulation stays repeatable.
-        entries = Caffeine.newBuilder().maximumSize(maximum).executor(Runnable::run).build();
+        // A handle without a near cache does not load Caffeine, which would delay its first operation.
+        entries = isOn ? Caffeine.newBuilder().maximumSize(maximum).executor(Runnable::run).<Long, Entry>build().asMap()
+                : new ConcurrentHashMap<>();
         begun = new AtomicLongArray(isOn ? STRIPES : 0);
         ended = new AtomicLongArray(isOn ? STRIPES : 0);
     }
@@ -70,11 +73,11 @@ public final class NearEntries {
         if (!isOn) {
             return null;
         }
-        Entry entry = entries.getIfPresent(hash);
+        Entry entry = entries.get(hash);
         if (entry == null || isValidated || clock.getAsLong() - entry.readNanos <= stalenessNanos) {
             return entry;
         }
-        entries.asMap().remove(hash, entry);
+        entries.remove(hash, entry);
         return null;
     }
 
@@ -100,13 +103,13 @@ public final class NearEntries {
         if (!isOn || stamp == BUSY || since < 0 || SlotWord.units(word) == SlotWord.LARGE) {
             return;
         }
-        Entry kept = entries.getIfPresent(hash);
+        Entry kept = entries.get(hash);
         if (isValidated && kept != null && kept.word == word && kept.slot == slot && kept.since == since) {
             return;
         }
         MemorySegment copy = MemorySegment.ofArray(block.asSlice(0, lengthBytes).toArray(ValueLayout.JAVA_BYTE)).asReadOnly();
         Entry fresh = new Entry(copy, slot, word, since, readNanos);
-        entries.asMap().compute(hash, (same, before) -> {
+        entries.compute(hash, (same, before) -> {
             boolean isYounger = before == null || before.readNanos - readNanos <= 0;
             return begun.get(stripe(hash)) == stamp && isYounger ? fresh : before;
         });
@@ -114,7 +117,7 @@ public final class NearEntries {
 
     public void remove(long hash) {
         if (isOn) {
-            entries.invalidate(hash);
+            entries.remove(hash);
         }
     }
 
@@ -128,7 +131,7 @@ public final class NearEntries {
     /// After a write, whatever came of it; once for each [#beginWrite].
     public void endWrite(long hash) {
         if (isOn) {
-            entries.invalidate(hash);
+            entries.remove(hash);
             ended.incrementAndGet(stripe(hash));
         }
     }

@@ -75,7 +75,7 @@ final class LeasedExclusive implements Exclusive {
         try {
             onEnd.accept(wasRefused || !lease.isLive());
             batch.close();
-            lease.close();
+            lease.relinquishNow();
         } finally {
             turn.release();
         }
