@@ -8,7 +8,6 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /// A process of [WordCount] that takes chunks off the queue and merges their words into the map.
@@ -79,11 +78,7 @@ final class Consumer {
             chunk.countWords(words);
             words.forEach((word, count) -> occurrences.computeIfAbsent(word, _ -> new HashMap<>()).put(chunk.number(), count));
         }
-        CompletableFuture<?>[] merges = occurrences.entrySet().stream()
-                .map(word -> store.tallies().async().compute(word.getKey(), (_, tally) -> add(word.getValue(), tally)))
-                .toArray(CompletableFuture<?>[]::new);
-        // Each of them ends within the map's timeout.
-        CompletableFuture.allOf(merges).join();
+        store.tallies().computeAll(occurrences.keySet(), (word, tally) -> add(occurrences.get(word), tally));
     }
 
     private static Tally add(Map<Integer, Long> occurrences, @Nullable Tally present) {

@@ -1,5 +1,6 @@
 package io.leasehold.structures;
 
+import com.google.common.collect.Lists;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.Session;
 import io.leasehold.structures.internal.async.AsyncWorkers;
@@ -19,6 +20,7 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -64,7 +66,7 @@ import org.jspecify.annotations.Nullable;
 /// | replace, remove, delete, compute, merge of an entry | 3 | 2 |
 /// | the same if there is no entry, and nothing to insert | 1 | 1 |
 /// | insertion | 3 | 3 |
-/// | [#batch()], [#getAll], [#putAll], [#removeAll] | the same for 64 keys as for one | |
+/// | [#batch()], [#getAll], [#putAll], [#computeAll], [#removeAll] | the same for 64 keys as for one | |
 ///
 /// Of a cluster it is the same, as long as an entry's block is on the node of its subtable: where a split has moved the subtable to
 /// another node, it is one more.
@@ -286,6 +288,26 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, AutoClose
         Objects.requireNonNull(function, "function");
         value(value);
         return hotKeys.remap("merge", key(key), present -> function.apply(present, value), () -> value);
+    }
+
+    /// Applies [#compute] to each of `keys`: each atomically, at some time during the call, in any order. Costs as many round trips for 64
+    /// keys as for one. If `function` throws, the call ends with that exception, and other keys may have been computed.
+    public void computeAll(Collection<? extends K> keys, BiFunction<? super K, ? super @Nullable V, ? extends @Nullable V> function) {
+        Objects.requireNonNull(function, "function");
+        BulkChange.run(bulk -> {
+            for (List<K> some : Lists.partition(List.<K>copyOf(keys), MapDriver.BATCH_KEYS)) {
+                List<Remapping<V>> remappings = some.stream().map(key -> new Remapping<V>(values, value -> function.apply(key, value),
+                        () -> function.apply(key, null), lifeNanos).keepingFailure()).toList();
+                try {
+                    calls.run(map -> map.driver().runAll("computeAll", some, remappings));
+                } finally {
+                    remappings.forEach(remapping -> bulk.note(remapping.isDone()));
+                }
+                remappings.stream().map(Remapping::failure).filter(Objects::nonNull).findFirst().ifPresent(failure -> {
+                    throw failure;
+                });
+            }
+        });
     }
 
     /// Operations on single keys that are to be carried out together. Make one for each thread, and use it again.

@@ -101,7 +101,22 @@ public final class MapDriver<K, V> {
         long gets = RememberedGets.among(changes, first, end) & all;
         Team team = new Team(name, keys, changes, first);
         try {
-            team.carryOut(RememberedGets.areWorthIt(context, Long.bitCount(gets), end - first) ? beside(team, all & ~gets, gets) : all);
+            boolean isWorthIt = RememberedGets.areWorthIt(context, Long.bitCount(gets), end - first);
+            team.carryOut(isWorthIt ? beside(team, changes, all & ~gets, gets) : all);
+        } finally {
+            team.close();
+        }
+    }
+
+    /// As [#runBatch], for at most [#BATCH_KEYS] remappings.
+    public void runAll(String name, List<K> keys, List<Remapping<V>> remappings) {
+        long all = 0;
+        for (int i = 0; i < keys.size(); i++) {
+            all |= remappings.get(i).isDone() ? 0 : 1L << i;
+        }
+        Team team = new Team(name, keys, remappings, 0);
+        try {
+            team.carryOut(all);
         } finally {
             team.close();
         }
@@ -110,7 +125,7 @@ public final class MapDriver<K, V> {
     /// Carries out those of `gets` that it can while the others are on the way, which may take several round trips.
     ///
     /// @return those that are still to be carried out
-    private long beside(Team team, long others, long gets) {
+    private long beside(Team team, List<Change<V>> changes, long others, long gets) {
         RememberedGets<K, V> pooled = idleGets.take();
         RememberedGets<K, V> remembered = pooled != null ? pooled : new RememberedGets<>(context);
         long left = 0;
@@ -118,7 +133,7 @@ public final class MapDriver<K, V> {
             // The gets are posted first: behind a change of the same key they would not find what is remembered.
             team.start(others | gets & ~remembered.post(team.keys, team.first, gets));
             while (remembered.isUnderway()) {
-                left |= remembered.takeNext(team.changes, team.first);
+                left |= remembered.takeNext(changes, team.first);
                 team.advance();
             }
             team.fail(remembered.failure());
@@ -135,13 +150,13 @@ public final class MapDriver<K, V> {
     private final class Team {
         private final String name;
         private final List<K> keys;
-        private final List<Change<V>> changes;
+        private final List<? extends Intent<V>> changes;
         private final int first;
         private final List<Run> runs = new ArrayList<>(BATCH_KEYS / GROUP_KEYS + 1);
         private @Nullable RuntimeException failure;
 
         /// @param first what the lowest bit of those that are to be carried out stands for
-        Team(String name, List<K> keys, List<Change<V>> changes, int first) {
+        Team(String name, List<K> keys, List<? extends Intent<V>> changes, int first) {
             this.name = name;
             this.keys = keys;
             this.changes = changes;
@@ -474,7 +489,7 @@ public final class MapDriver<K, V> {
             } catch (LeaseException | IllegalStateException e) {
                 if (!(e instanceof NodeUnavailableException) || hasLookedAgain || !context.memory().isSpread()) {
                     // The failure speaks of one step, and a decision before it has taken effect all the same.
-                    takeExecuted(null);
+                    takeExecuted(0, null);
                     throw e;
                 }
                 // What this client remembers may lead to a node that the operations do not need any more.
@@ -485,7 +500,7 @@ public final class MapDriver<K, V> {
             for (int i = 0; i < count; i++) {
                 MapOperation<K, V> operation = operations.get(i);
                 if (operation.isPosted()) {
-                    take(operation);
+                    take(i);
                 }
                 more |= operation.next() != MapStep.DONE;
             }
@@ -534,7 +549,8 @@ public final class MapDriver<K, V> {
             writes.end(access());
         }
 
-        private void take(MapOperation<K, V> operation) {
+        private void take(int index) {
+            MapOperation<K, V> operation = operations.get(index);
             try {
                 access().relyFrom(operation.since());
                 operation.take(access());
@@ -542,12 +558,16 @@ public final class MapDriver<K, V> {
                 // The others of the batch are carried out all the same: the caller learns of this one.
                 operation.giveUp();
                 failure = joined(failure, e);
+            } catch (RuntimeException e) {
+                // A retry of the batch must leave out the decisions that this doorbell has carried.
+                takeExecuted(index + 1, null);
+                throw failure == null ? e : joined(failure, e);
             }
         }
 
-        /// Takes note of the steps that were executed before the doorbell broke off.
-        private void takeExecuted(@Nullable OutcomeUnknownException unknown) {
-            for (int i = 0; i < count && executes; i++) {
+        /// Takes note of the steps that were executed, for the operations from `first` on, when the round breaks off.
+        private void takeExecuted(int first, @Nullable OutcomeUnknownException unknown) {
+            for (int i = first; i < count && executes; i++) {
                 MapOperation<K, V> operation = operations.get(i);
                 if (operation.isPosted()) {
                     access().relyFrom(operation.since());
@@ -557,7 +577,7 @@ public final class MapDriver<K, V> {
         }
 
         private boolean startOver(@Nullable OutcomeUnknownException unknown, RuntimeException cause) {
-            takeExecuted(unknown);
+            takeExecuted(0, unknown);
             boolean more = false;
             for (int i = 0; i < count; i++) {
                 MapOperation<K, V> operation = operations.get(i);

@@ -18,6 +18,9 @@ public final class Remapping<V> implements Intent<V> {
     private final long lifeNanos;
     private @Nullable MemorySegment storedKey;
     private @Nullable V result;
+    private boolean keepsFailure;
+    private @Nullable RuntimeException failure;
+    private boolean isDone;
 
     /// @param whenPresent from the present value to the new one, or to `null` to remove the entry; `null` to leave it
     /// @param whenAbsent the value to insert, or `null` for none; `null` to insert none
@@ -32,6 +35,27 @@ public final class Remapping<V> implements Intent<V> {
     /// The value after the operation; `null` if there is none.
     public @Nullable V result() {
         return result;
+    }
+
+    /// Has a function that throws leave the entry as it is, so that the rest of a batch goes on; see [#failure()].
+    public Remapping<V> keepingFailure() {
+        keepsFailure = true;
+        return this;
+    }
+
+    /// What the function threw.
+    public @Nullable RuntimeException failure() {
+        return failure;
+    }
+
+    @Override
+    public void done() {
+        isDone = true;
+    }
+
+    /// Whether it has its result, so that a retry of its batch must leave it out.
+    public boolean isDone() {
+        return isDone;
     }
 
     /// Addresses the entry by the stored bytes of its key.
@@ -72,6 +96,22 @@ public final class Remapping<V> implements Intent<V> {
 
     @Override
     public Action present(MemorySegment bytes) {
+        try {
+            return remap(bytes);
+        } catch (RuntimeException e) {
+            return keep(e);
+        }
+    }
+
+    private Action keep(RuntimeException thrown) {
+        if (!keepsFailure) {
+            throw thrown;
+        }
+        failure = thrown;
+        return Action.KEEP;
+    }
+
+    private Action remap(MemorySegment bytes) {
         V value = codec.decode(bytes);
         if (whenPresent == null) {
             result = value;
@@ -83,7 +123,11 @@ public final class Remapping<V> implements Intent<V> {
 
     @Override
     public Action absent() {
-        result = whenAbsent == null ? null : whenAbsent.get();
+        try {
+            result = whenAbsent == null ? null : whenAbsent.get();
+        } catch (RuntimeException e) {
+            return keep(e);
+        }
         return result == null ? Action.KEEP : Action.WRITE;
     }
 
