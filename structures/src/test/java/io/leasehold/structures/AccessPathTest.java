@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.collect.Iterables;
+import com.google.common.collect.Maps;
 import com.google.common.primitives.Bytes;
 import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.MemoryNode;
@@ -107,6 +108,20 @@ final class AccessPathTest {
             assertThat(roundTrips(_ -> map.put(keys.get(), 2L))).isEqualTo(1);
             assertThat(oneSided.get(keys.get())).isEqualTo(2);
             assertThat(roundTrips(_ -> oneSided.put(keys.incrementAndGet(), 1L))).isEqualTo(3);
+        }
+    }
+
+    @Test
+    void staleLocationsTurnAHandleToCalls() {
+        try (var map = map(AccessPath.AUTOMATIC); var other = map(AccessPath.ONE_SIDED)) {
+            Map<Long, Long> entries = Maps.toMap(LongStream.range(0, 50).boxed().toList(), key -> key);
+            // A handle that a pause has left idle works one-sidedly for a while, so a run may have to be repeated.
+            Await.until(LONG, "a get with a stale location takes one round trip", () -> {
+                entries.keySet().forEach(map::get);
+                other.putAll(entries);
+                LongStream.range(10, 50).forEach(map::get);
+                return roundTrips(key -> assertThat(map.get(key)).isEqualTo(key)) == 1;
+            });
         }
     }
 

@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
 /// results    = time (outcome:u8 word:u64 slot:u64 blockBytes:u32 previous:bytes)*
 /// time       = 0:u8 0:u64 | 1:u8 nanos:u64
 /// ```
-/// The results say where each entry is, so the next operation on its key takes one round trip without the node's help.
+/// The results say where each entry is, so the next operation on its key takes one round trip without the node's help. While
+/// cached locations are often stale, all operations are called.
 final class MapCalls<K, V> {
     /// The code of a kind is its index here.
     static final List<Change.Kind> KINDS = List.of(Change.Kind.GET, Change.Kind.CONTAINS, Change.Kind.PUT, Change.Kind.SET,
@@ -59,7 +60,7 @@ final class MapCalls<K, V> {
     void run(List<K> keys, List<Change<V>> changes) {
         List<Called> called = new ArrayList<>(keys.size());
         LocationCache.Location location = new LocationCache.Location();
-        boolean gains = link.isForced();
+        boolean gains = link.isForced() || context.locations().misses().isHigh();
         for (int i = 0; i < keys.size(); i++) {
             Called one = admit(keys.get(i), changes.get(i));
             if (one != null) {
@@ -113,6 +114,7 @@ final class MapCalls<K, V> {
     private void take(List<Called> called, CallLink.Response response) {
         ByteBuffer results = response.results();
         getTime(results, context.expiry());
+        LocationCache.Location location = new LocationCache.Location();
         RuntimeException failure = null;
         for (Called one : called) {
             byte outcome = results.get();
@@ -124,6 +126,7 @@ final class MapCalls<K, V> {
                 link.backOff();
                 continue;
             }
+            noteMiss(one, slot, word, location);
             if (word == 0) {
                 context.locations().remove(one.tag);
             } else {
@@ -137,6 +140,13 @@ final class MapCalls<K, V> {
         }
         if (failure != null) {
             throw failure;
+        }
+    }
+
+    /// A response shows at no cost whether the cached location would have been right. After a write only the slot can tell.
+    private void noteMiss(Called one, long slot, long word, LocationCache.Location location) {
+        if (word != 0 && context.locations().find(one.tag, location)) {
+            context.locations().misses().note(location.slot() == slot && (one.change.writes() || location.word() == word));
         }
     }
 

@@ -139,6 +139,7 @@ final class MapOperation<K, V> {
         }
         if (place.isKnown() && !pair.isIn(place.subtable(), location.slot())) {
             // The subtable has been split or joined since.
+            context.locations().misses().note(false);
             context.locations().remove(tag);
             return since;
         }
@@ -462,6 +463,7 @@ final class MapOperation<K, V> {
         view.of(found);
         boolean isSame = access.data(position + 1).get(LONG, 0) == location.word() && KeyValueBlock.holdsKey(found)
                 && view.isKeyIntact() && block.hasKeyOf(found);
+        context.locations().misses().note(isSame);
         if (!isSame || intent().readsValue() && !view.isValueIntact()) {
             context.locations().remove(tag);
             return lookAgain();
@@ -654,7 +656,11 @@ final class MapOperation<K, V> {
 
     /// @param all whether all steps of the doorbell were carried out
     private MapStep takeDecision(Access access, boolean all) {
-        if (swap.take(access, all)) {
+        boolean hasWon = swap.take(access, all);
+        if (isUnseen) {
+            context.locations().misses().note(hasWon);
+        }
+        if (hasWon) {
             return won(access, swap.slot());
         }
         if (isUnseen) {

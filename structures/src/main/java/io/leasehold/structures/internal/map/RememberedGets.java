@@ -259,8 +259,9 @@ final class RememberedGets<K, V> {
         MemorySegment block = access.data(get.step);
         BlockView view = get.view;
         view.of(block);
-        if (access.data(get.step + 1).get(LONG, 0) != location.word() || !view.isKeyIntact() || !hasKey(get, block)
-                || !view.isValueIntact()) {
+        boolean isSame = access.data(get.step + 1).get(LONG, 0) == location.word();
+        context.locations().misses().note(isSame);
+        if (!isSame || !view.isKeyIntact() || !hasKey(get, block) || !view.isValueIntact()) {
             context.locations().remove(get.tag);
             return false;
         }

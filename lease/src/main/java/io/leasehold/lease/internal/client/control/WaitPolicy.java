@@ -20,10 +20,8 @@ public final class WaitPolicy {
     /// About as long as it takes to be woken.
     static final long YIELD_NANOS = 200_000;
     private static final int SKIPS_MAX = 16;
-    public static volatile int CROWD = 2;
-    public static volatile int CROWD_YIELDS = 4;
-    public static volatile int VIRTUAL_YIELDS = 0;
-    public static volatile int POLLS = 8;
+    /// A few yields let the other callers post, so that their requests share a write.
+    private static final int CROWD_YIELDS = 4;
 
     private final LongSupplier clock;
     private final BooleanSupplier yielding;
@@ -35,7 +33,7 @@ public final class WaitPolicy {
     private int skipsLeft;
 
     public WaitPolicy() {
-        this(SystemClock.NANOS, new Yielding()::tryYield, CROWD);
+        this(SystemClock.NANOS, new Yielding()::tryYield, Runtime.getRuntime().availableProcessors());
     }
 
     /// @param yielding yields, unless that has taken long lately
@@ -50,8 +48,8 @@ public final class WaitPolicy {
     /// @param waiters about how many callers wait on the same connection, this one included
     /// @return whether the response has come
     public <T> boolean await(T request, Predicate<T> poll, int waiters) {
-        if (waiters > CROWD) {
-            for (int i = Thread.currentThread().isVirtual() ? VIRTUAL_YIELDS : CROWD_YIELDS; i > 0 && yielding.getAsBoolean(); i--) {
+        if (waiters > cores) {
+            for (int i = Thread.currentThread().isVirtual() ? 0 : CROWD_YIELDS; i > 0 && yielding.getAsBoolean(); i--) {
                 if (poll.test(request)) {
                     return true;
                 }

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /// Waits for chains as the [WaitPolicy] says. Every wait is bounded, and keeps the interrupt status.
 public final class ChainWaiter {
     /// Polls of the completion queue between two readings of the clock.
-    private static final int POLLS = Integer.getInteger("x.polls", 8);
+    private static final int POLLS = 8;
     /// A parked caller looks for itself that often: the thread that should tell it may be held up in somebody's callback.
     private static final long LOOK_NANOS = 10_000_000;
     /// What is left for the completions of a pair that was broken because they did not come.
@@ -45,7 +45,7 @@ public final class ChainWaiter {
     }
 
     private boolean poll(WorkChain chain) {
-        if (!chain.hasEnded() && path.lookFor(chain, WaitPolicy.POLLS)) {
+        if (!chain.hasEnded() && path.lookFor(chain, POLLS)) {
             callbacks.run();
         }
         return chain.hasEnded();

@@ -90,6 +90,7 @@ public final class LocationCache {
     private final Hasher64 tagger;
     private final LongSupplier freeHeapBytes;
     private final AtomicBoolean isGrowing = new AtomicBoolean();
+    private final MissRate misses = new MissRate();
     private volatile Table table;
 
     /// The sets, in segments that get their memory when they are first needed.
@@ -149,6 +150,11 @@ public final class LocationCache {
     /// The memory that the table takes when all its segments are in use.
     long bytes() {
         return (long) table.sets * SET_BYTES;
+    }
+
+    /// Those who try a location report here whether it was right.
+    public MissRate misses() {
+        return misses;
     }
 
     /// What stands for a key here, and for no other.
