@@ -1,6 +1,7 @@
 package io.leasehold.testkit;
 
 import io.leasehold.rdma.EndpointAddress;
+import io.leasehold.rdma.Link;
 import io.leasehold.rdma.MemoryRegion;
 import io.leasehold.rdma.PostStatus;
 import io.leasehold.rdma.QueuePair;
@@ -8,6 +9,7 @@ import io.leasehold.rdma.QueuePairAddress;
 import io.leasehold.rdma.QueuePairState;
 import io.leasehold.rdma.SendBatch;
 import java.time.Duration;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /// A queue pair that forwards every call to another one, so that a test's wrapper overrides only what it changes. Thread-safe.
@@ -52,6 +54,11 @@ public abstract class ForwardingQueuePair implements QueuePair {
     @Override
     public int maxWholeWriteBytes() {
         return delegate.maxWholeWriteBytes();
+    }
+
+    @Override
+    public Optional<Link> link() {
+        return delegate.link();
     }
 
     @Override
