@@ -32,11 +32,21 @@ final class YieldingTest {
         for (int times : new int[] {1, 4, 16, 64, 64}) {
             abstainsFor(times * LONG);
         }
-        takes = 300;
-        assertThat(yielding.tryYield()).isTrue();
-        takes = LONG;
+        now += LONG;
         assertThat(yielding.tryYield()).isTrue();
         abstainsFor(LONG);
+    }
+
+    @Test
+    void shortYieldsBetweenLongOnesDoNotEndTheAbstention() {
+        takes = LONG;
+        assertThat(yielding.tryYield()).isTrue();
+        for (int times : new int[] {1, 4, 16}) {
+            takes = 300;
+            assertThat(yielding.tryYield()).isTrue();
+            takes = LONG;
+            abstainsFor(times * LONG);
+        }
     }
 
     /// Yields once, and then not again before this has passed.

@@ -40,8 +40,9 @@ final class RingWire implements RemoteWire {
     private static final int STEADY_LOOKS = 2;
     /// Yields in which whoever holds the lock mostly lets it go.
     private static final int PATIENT_YIELDS = 8;
-    /// How long the thread stays awake beside pollers who did not take frames.
-    private static final long DISTRUST_NANOS = 10_000_000;
+    /// How long the thread stays awake beside pollers who did not take frames. It competes with them for a core meanwhile, which makes
+    /// them park again.
+    private static final long DISTRUST_NANOS = 100_000;
     /// How often to look whether there is room.
     private static final long CRAMPED_NANOS = 50_000;
     /// How long a peer may leave everything lying at least.

@@ -27,6 +27,7 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -56,7 +57,7 @@ final class SoftDevice implements RdmaDevice {
     private final DeviceAttributes attributes;
     private final long id;
     private final KeyTable keys;
-    private final @Nullable RingDirectory ringDirectory;
+    private final CompletableFuture<@Nullable RingDirectory> ringDirectory;
     private final DeviceThreads threads = new DeviceThreads();
     private final AsyncEvents events = new AsyncEvents(threads,
             thrown -> handlerThrew("an observer of asynchronous events", thrown));
@@ -86,7 +87,11 @@ final class SoftDevice implements RdmaDevice {
 
     private SoftDevice(DeviceOptions options) {
         this.options = options;
-        ringDirectory = openRings(options);
+        // Linking the native functions takes about 100 ms, in which the caller can set up its session. If there is no other link, a
+        // failure has to be reported here.
+        ringDirectory = options.links().contains(Link.SHARED_MEMORY) && options.links().size() > 1
+                ? CompletableFuture.supplyAsync(() -> openRings(options), Thread.ofPlatform().daemon().name("leasehold-open-rings")::start)
+                : CompletableFuture.completedFuture(openRings(options));
         lastPort = options.port();
         var random = new SecureRandom();
         long drawn = random.nextLong();
@@ -129,12 +134,12 @@ final class SoftDevice implements RdmaDevice {
 
     /// The directory of the shared-memory link, or `null` if this device does not use it.
     @Nullable RingDirectory ringDirectory() {
-        return ringDirectory;
+        return ringDirectory.join();
     }
 
     /// The links to other processes that this device can use, as in [Hello].
     int dialledLinks() {
-        return (options.links().contains(Link.TCP) ? Hello.TCP : 0) | (ringDirectory == null ? 0 : Hello.SHARED_MEMORY);
+        return (options.links().contains(Link.TCP) ? Hello.TCP : 0) | (ringDirectory() == null ? 0 : Hello.SHARED_MEMORY);
     }
 
     long id() {
@@ -579,6 +584,8 @@ final class SoftDevice implements RdmaDevice {
         } finally {
             making.unlock();
         }
+        // Nothing may touch the directory after the device is closed.
+        ringDirectory.exceptionally(_ -> null).join();
         LocalFabric.remove(this);
         listener.set(null);
         requests.forEach(request -> request.refuse(RdmaError.UNREACHABLE, CLOSED));

@@ -46,8 +46,9 @@ final class TcpWire implements RemoteWire {
     private static final long NAP_MAX_NANOS = 400_000;
     /// So many looks of pollers during a nap mean that they poll steadily.
     private static final int STEADY_LOOKS = 2;
-    /// How long the thread stays awake beside pollers who left something unread.
-    private static final long DISTRUST_NANOS = 10_000_000;
+    /// How long the thread stays awake beside pollers who left something unread. It competes with them for a core meanwhile, which
+    /// makes them park again.
+    private static final long DISTRUST_NANOS = 100_000;
     private static final int INPUT_MIN = 1 << 13;
     private static final int INPUT_MAX = 2 * (Frame.HEADER_BYTES + Frame.SEGMENT_BYTES);
 

@@ -71,7 +71,8 @@ public final class Connector implements ControlLine.Source, AutoCloseable {
         this.node = node;
         this.session = session;
         sendDepth = Math.min(Math.max(2 * options.depth(), 128), device.attributes().maxWorkRequests());
-        Duration share = options.requestTimeout().dividedBy(RESPONSE_SHARE);
+        // Duration.dividedBy would initialise BigDecimal, which delays the first connection.
+        Duration share = Duration.ofNanos(SystemClock.nanosOf(options.requestTimeout()) / RESPONSE_SHARE);
         response = share.compareTo(RESPONSE_MIN) < 0 ? RESPONSE_MIN : share;
         try {
             DeviceRequirements.check(device);

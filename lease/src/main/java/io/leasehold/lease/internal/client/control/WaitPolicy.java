@@ -12,6 +12,9 @@ import java.util.function.Predicate;
 /// polls, unless yields take long because the cores are busy, or responses have lately come too late anyway. When more callers wait than
 /// there are cores, they park and leave the polling to the connection's thread.
 ///
+/// On busy cores a caller that parks may wait for a whole time slice. So it spins in place of the yields, long enough for the node to wake
+/// up, as long as one such spin in five gets its response.
+///
 /// Threads that share a policy may overwrite each other's estimates, which costs a poll.
 public final class WaitPolicy {
     static final long SPIN_NANOS_MAX = 20_000;
@@ -19,6 +22,11 @@ public final class WaitPolicy {
     static final int SPIN_TRIALS = 64;
     /// About as long as it takes to be woken.
     static final long YIELD_NANOS = 200_000;
+    static final long BUSY_SPIN_NANOS = 30_000;
+    static final int BUSY_TRIALS = 16;
+    /// So many spins in vain does one pay for that succeeds.
+    private static final int BUSY_REWARD = 4;
+    private static final int BUSY_CREDIT_MAX = 64;
     private static final int SKIPS_MAX = 16;
     /// A few yields let the other callers post, so that their requests share a write.
     private static final int CROWD_YIELDS = 4;
@@ -31,6 +39,8 @@ public final class WaitPolicy {
     /// How many waits skip the yields after one that yielded in vain, and how many of these are left.
     private int skips;
     private int skipsLeft;
+    private int busyCredit;
+    private int busyWaits;
 
     public WaitPolicy() {
         this(SystemClock.NANOS, new Yielding()::tryYield, Runtime.getRuntime().availableProcessors());
@@ -49,7 +59,10 @@ public final class WaitPolicy {
     /// @return whether the response has come
     public <T> boolean await(T request, Predicate<T> poll, int waiters) {
         if (waiters > cores) {
-            for (int i = Thread.currentThread().isVirtual() ? 0 : CROWD_YIELDS; i > 0 && yielding.getAsBoolean(); i--) {
+            for (int i = Thread.currentThread().isVirtual() ? 0 : CROWD_YIELDS; i > 0; i--) {
+                if (!yielding.getAsBoolean()) {
+                    return spinOnBusyCores(request, poll);
+                }
                 if (poll.test(request)) {
                     return true;
                 }
@@ -73,13 +86,32 @@ public final class WaitPolicy {
         return false;
     }
 
+    private <T> boolean spinOnBusyCores(T request, Predicate<T> poll) {
+        if (busyCredit <= 0 && ++busyWaits % BUSY_TRIALS != 0) {
+            return false;
+        }
+        long startNanos = clock.getAsLong();
+        do {
+            if (poll.test(request)) {
+                busyCredit = Math.min(BUSY_CREDIT_MAX, busyCredit + BUSY_REWARD);
+                return true;
+            }
+            Thread.onSpinWait();
+        } while (clock.getAsLong() - startNanos < BUSY_SPIN_NANOS);
+        busyCredit = Math.max(0, busyCredit - 1);
+        return false;
+    }
+
     private <T> boolean yieldAndPoll(T request, Predicate<T> poll) {
         if (skipsLeft > 0) {
             skipsLeft--;
             return false;
         }
         long startNanos = clock.getAsLong();
-        while (clock.getAsLong() - startNanos < YIELD_NANOS && yielding.getAsBoolean()) {
+        while (clock.getAsLong() - startNanos < YIELD_NANOS) {
+            if (!yielding.getAsBoolean()) {
+                return spinOnBusyCores(request, poll);
+            }
             if (poll.test(request)) {
                 skips = 0;
                 return true;

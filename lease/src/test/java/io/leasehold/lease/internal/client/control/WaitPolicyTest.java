@@ -69,6 +69,21 @@ final class WaitPolicyTest {
     }
 
     @Test
+    void onBusyCoresACallerSpinsWhileThatPays() {
+        mayYield = false;
+        for (int i = 1; i < WaitPolicy.BUSY_TRIALS; i++) {
+            assertThat(await(WaitPolicy.BUSY_SPIN_NANOS, CORES + 1)).isFalse();
+        }
+        assertThat(await(WaitPolicy.BUSY_SPIN_NANOS, CORES + 1)).as("the trial").isTrue();
+        for (int i = 0; i < 4; i++) {
+            assertThat(await(NEVER, CORES + 1)).isFalse();
+            assertThat(polls).isEqualTo(WaitPolicy.BUSY_SPIN_NANOS / STEP_NANOS);
+        }
+        await(NEVER, CORES + 1);
+        assertThat(polls).isZero();
+    }
+
+    @Test
     void moreWaitsSkipTheYieldsTheMoreWereInVain() {
         for (int skips : new int[] {1, 2, 4, 8, 16, 16}) {
             assertThat(yieldsInVain()).isTrue();
