@@ -197,6 +197,8 @@ public final class RemoteHeap {
     public List<Extent> allocate(HeapKind kind, long minBytes, long preferredBytes, int count) {
         String operation = "allocate in heap " + name;
         core.state().requireOpen(operation);
+        // Memory that this session has retired may wait for leases that it has given up, but not told the node of yet.
+        core.flushDepartures();
         AllocateExtent allocate = new AllocateExtent(identity.id(), kind, minBytes, preferredBytes);
         List<ControlCall> calls = IntStream.range(0, count).mapToObj(i -> writer == 0 ? allocate : new AllocateAs(writer, i > 0, allocate))
                 .map(request -> new ControlCall(operation, request, core.deadline(), null)).toList();

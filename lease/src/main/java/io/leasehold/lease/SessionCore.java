@@ -317,6 +317,10 @@ final class SessionCore {
 
     void relinquishNow(long lease) {
         relinquishLater(lease);
+        flushDepartures();
+    }
+
+    void flushDepartures() {
         departures.flush();
     }
 

@@ -130,6 +130,27 @@ final class HeapSweepTest {
     }
 
     @Test
+    void aHeapIsNotSweptUnderAnUnprotectedWriter() {
+        try (MemoryNode open = MemoryNode.start(NodeOptions.ofMemory(4 << 20).allowingUnprotected());
+                Session sweeper = Session.connect(open.address(), SessionOptions.defaults())) {
+            RemoteHeap swept = sweeper.openHeap("heap", ROOT_BYTES);
+            try (Session unprotected = Session.connect(open.address(), SessionOptions.defaults())) {
+                try (HeapSweep running = swept.sweep(false)) {
+                    unprotected.unprotected();
+                    registered(swept.in(unprotected), () -> { });
+                    assertThatThrownBy(running::recallWriters).isInstanceOf(LeaseConflictException.class);
+                }
+                assertThatThrownBy(() -> swept.sweep(false)).hasMessageContaining("unprotected");
+                assertThat(swept.hasUnregisteredUsers()).isFalse();
+            }
+            Await.until(LONG, "the session has ended", () -> open.counts().sessions() == 1);
+            try (HeapSweep sweep = swept.sweep(false)) {
+                assertThat(sweep.hasGarbage()).isTrue();
+            }
+        }
+    }
+
+    @Test
     void aRequestThatLacksMemoryGetsTheChunksThatOnlyLeasesHold() {
         try (HeapWriter writer = registered(heap, () -> { })) {
             List<Extent> blocks = Stream.generate(() -> allocate(writer)).limit(12).toList();

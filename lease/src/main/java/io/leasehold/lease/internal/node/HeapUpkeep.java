@@ -90,6 +90,9 @@ final class HeapUpkeep {
                 throw new RefusedException(Reason.OUT_OF_MEMORY, "the session has " + own.size() + " writers; close some structures");
             }
             own.put(number, new Writer(heap, heap.users().addWriter()));
+            if (session.isUnprotected) {
+                heap.users().addUnprotected(session.id);
+            }
         }
         return new Done();
     }
@@ -128,7 +131,7 @@ final class HeapUpkeep {
             if (sweep != null && sweep.session.equals(session.id)) {
                 end(heap, sweep, SweepEnd.FAILED);
             }
-            if (heap.users().removeUnregistered(session.id)) {
+            if (heap.users().removeSession(session.id)) {
                 heap.offerUnused();
             }
         }
@@ -146,7 +149,7 @@ final class HeapUpkeep {
         if (running != null && isHeld(running)) {
             throw new RefusedException(Reason.CONFLICT, "another client is sweeping heap '" + heap.name() + "'");
         }
-        requireNoUnregistered(heap);
+        requireSweepable(heap);
         if (running != null) {
             end(heap, running, SweepEnd.FAILED);
         }
@@ -168,15 +171,15 @@ final class HeapUpkeep {
         return clock.getAsLong() - sweep.heardNanos < SILENCE_NANOS;
     }
 
-    private static void requireNoUnregistered(NodeHeap heap) throws RefusedException {
-        if (heap.users().unregisteredCount() > 0) {
-            throw new RefusedException(Reason.CONFLICT, "a client that does not register as a writer uses heap '" + heap.name() + "'");
+    private static void requireSweepable(NodeHeap heap) throws RefusedException {
+        if (!heap.users().allowSweep()) {
+            throw new RefusedException(Reason.CONFLICT, "an unregistered or unprotected client uses heap '" + heap.name() + "'");
         }
     }
 
     Reply recall(NodeSession session, NodeHeap heap, RecallWriters request) throws RefusedException {
         held(session, heap, request.sweep());
-        requireNoUnregistered(heap);
+        requireSweepable(heap);
         if (request.isNew()) {
             heap.users().recall();
         }

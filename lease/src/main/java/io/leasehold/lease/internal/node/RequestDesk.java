@@ -280,6 +280,7 @@ final class RequestDesk {
                     "the node protects its memory; start it with NodeOptions.allowingUnprotected()");
         }
         int key = backing.unprotectedKey(session);
+        session.isUnprotected = true;
         LOG.log(Level.DEBUG, "a session has taken the key to all memory");
         return new ControlMessage.Unprotected(key);
     }

@@ -43,6 +43,9 @@ public final class NodeSession implements Grantee {
     public final Timer<Runnable> term;
     public final RevokedKeys revokedKeys;
 
+    /// Whether it has taken the key to all memory.
+    public boolean isUnprotected;
+
     /// Its data queue pairs by index.
     public final @Nullable DataPath[] paths = new DataPath[PATHS_MAX];
     /// How often it may connect another.

@@ -1,7 +1,9 @@
 package io.leasehold.lease.internal.node.memory;
 
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -15,6 +17,8 @@ public final class HeapUsers {
     private final TreeSet<Long> writers = new TreeSet<>();
     /// Whether each has allocated or retired.
     private final Map<UUID, Boolean> unregistered = new HashMap<>();
+    /// Sessions that write without leases. They use a replaced block again without retiring it, so a sweep would take it for garbage.
+    private final Set<UUID> unprotected = new HashSet<>();
     private @Nullable UUID creator;
     private long lastSerial;
     private long recalledSerial;
@@ -39,20 +43,30 @@ public final class HeapUsers {
         unregistered.merge(session, writes, Boolean::logicalOr);
     }
 
-    /// Returns whether the session was an unregistered user.
-    public boolean removeUnregistered(UUID session) {
+    public void addUnprotected(UUID session) {
+        unprotected.add(session);
+    }
+
+    /// Returns whether the session has kept the heap from upkeep.
+    public boolean removeSession(UUID session) {
         Boolean hasWritten = unregistered.remove(session);
         hasGarbage |= hasWritten != null && hasWritten;
-        return hasWritten != null;
+        boolean wasUnprotected = unprotected.remove(session);
+        return hasWritten != null || wasUnprotected;
     }
 
     public int unregisteredCount() {
         return unregistered.size();
     }
 
-    /// Whether the heap has had a registered writer, and has no other users.
+    /// Whether all users of the heap cope with a sweep.
+    public boolean allowSweep() {
+        return unregistered.isEmpty() && unprotected.isEmpty();
+    }
+
+    /// Whether the heap has had a registered writer, and all its users cope with a sweep.
     public boolean allowUpkeep() {
-        return lastSerial > 0 && unregistered.isEmpty();
+        return lastSerial > 0 && allowSweep();
     }
 
     /// Recalls the writers that are registered now.

@@ -154,10 +154,11 @@ public final class NodeHeap {
     }
 
     /// Whether the heap is mostly in use, is fragmented, and cannot grow. Extents from its longest ranges would soon leave none for a
-    /// large block, so each block gets the range that fits it best.
+    /// large block, so each block gets the range that fits it best. Quarantine does not count as in use, since it will soon be free.
     private boolean isTight(HeapKind kind) {
         FreeRanges ranges = free(kind);
-        return Math.max(ranges.longest(), memory.longestFreeBytes()) < SMALL_NODE_CHUNK_BYTES && ranges.bytes() < chunkBytes(kind) / 2;
+        return Math.max(ranges.longest(), memory.longestFreeBytes()) < SMALL_NODE_CHUNK_BYTES
+                && ranges.bytes() + quarantinedBytes < chunkBytes(kind) / 2;
     }
 
     /// While most of the heap is free, pieces shorter than wanted are used up before it grows.

@@ -264,6 +264,23 @@ final class NodeHeapProperties {
         }
     }
 
+    /// A writer that got one block for each request would be ten times slower until the quarantine ends.
+    @Example
+    void quarantineDoesNotMakeAHeapGiveSingleBlocks() {
+        try (Arena arena = Arena.ofConfined()) {
+            int block = 4 << 10;
+            NodeMemory memory = new NodeMemory(arena.allocate((256 << 10) + 64), new Random(1));
+            NodeHeap heap = Objects.requireNonNull(NodeHeap.create(1, "heap", 64, memory));
+            Span used = Objects.requireNonNull(heap.allocate(HeapKind.DATA, 192 << 10, 256 << 10));
+            assertThat(heap.retire(List.of(new Range(used.offset() + (192 << 10), 64 << 10)))).isNull();
+            assertThat(heap.allocate(HeapKind.DATA, block, 4 * block)).extracting(Span::lengthBytes).isEqualTo((long) block);
+
+            leaseAll(heap.spaces().getLast(), 1);
+            assertThat(heap.retire(List.of(new Range(used.offset(), 128 << 10)))).isNull();
+            assertThat(heap.allocate(HeapKind.DATA, block, 4 * block)).extracting(Span::lengthBytes).isEqualTo(4L * block);
+        }
+    }
+
     /// To look at each would keep the node busy.
     @Example
     void whatVeryManyCanSeeWaitsForAllOfThem() {
