@@ -6,8 +6,9 @@ import java.util.concurrent.CompletableFuture;
 
 /// Serves calls at a memory node. Each node finds its providers with [java.util.ServiceLoader] when it starts, and has its own instances.
 ///
-/// The node invokes a provider on one thread per session, so a provider must be thread-safe. It must not block that thread, which
-/// carries all calls of the session. Requests come from clients and may hold anything.
+/// The node invokes a provider for one call of a session at a time, and for several sessions at once, so a provider must be thread-safe.
+/// Until it returns, the session's other calls wait, and after about a second its client reconnects. Long work therefore belongs on
+/// another thread. Requests come from clients and may hold anything.
 public interface CallProvider extends AutoCloseable {
     /// The name by which clients call it: 1 to 64 ASCII characters, unique at the node.
     String name();

@@ -1,9 +1,7 @@
 package io.leasehold.structures.internal.provider;
 
 import com.google.common.base.Preconditions;
-import com.google.common.primitives.Bytes;
 import com.google.common.primitives.Longs;
-import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.RemoteHeap;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.call.Call;
@@ -12,38 +10,26 @@ import io.leasehold.structures.internal.handle.Service;
 import io.leasehold.structures.internal.handle.StructureCalls;
 import io.leasehold.structures.internal.map.MapService;
 import io.leasehold.structures.internal.queue.QueueService;
-import java.lang.System.Logger.Level;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.Supplier;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /// The services of one client, and the delegate session that they share while there are any. Thread-safe.
-///
-/// An operation may wait for a lease or for another client's split, so each call gets a virtual thread.
 final class ServedClient {
-    private static final System.Logger LOG = System.getLogger(ServedClient.class.getName());
     private static final int SERVICES_MAX = 64;
-    /// Calls that run at once, each with buffers of its own.
-    private static final int RUNNING_MAX = 16;
-    /// Calls that run or wait for that. A cancelled one counts until its turn has come.
-    private static final int PENDING_MAX = 1024;
     /// While the lanes of all clients keep more than this, the node declines updates.
     private static final long KEPT_BYTES_MAX = Math.min(64 << 20, Runtime.getRuntime().maxMemory() / 8);
-    private static final ThreadFactory THREADS = Thread.ofVirtual().name("leasehold-node-service").factory();
 
     private final Delegation delegation;
     private final AtomicLong keptBytes;
+    private final CallRunner runner;
     private final Map<Long, Opened> services = new ConcurrentHashMap<>();
-    private final Semaphore running = new Semaphore(RUNNING_MAX);
-    private final Semaphore pending = new Semaphore(PENDING_MAX);
     /// Guards opening and closing.
     private final ReentrantLock lock = new ReentrantLock();
     private @Nullable Session delegate;
@@ -53,7 +39,8 @@ final class ServedClient {
     private record Opened(Service service, Session session, long allocation, Lanes lanes) {
     }
 
-    ServedClient(Delegation delegation, AtomicLong keptBytes) {
+    ServedClient(Delegation delegation, AtomicLong keptBytes, LongSupplier clock) {
+        runner = new CallRunner(clock);
         this.delegation = delegation;
         this.keptBytes = keptBytes;
     }
@@ -62,55 +49,25 @@ final class ServedClient {
         ByteBuffer request = ByteBuffer.wrap(call.request()).position(1);
         byte type = request.get();
         if (type == StructureCalls.OPEN) {
-            return start(() -> open(call, request));
+            return runner.start(() -> open(call, request));
         }
         long number = request.getLong();
         Opened opened = services.get(number);
         if (opened == null || opened.allocation != call.allocation()) {
-            return status(StructureCalls.NO_HANDLE);
+            return CallRunner.status(StructureCalls.NO_HANDLE);
         }
         if (type == StructureCalls.CLOSE) {
-            return start(() -> close(number));
+            return runner.start(() -> close(number));
         }
         if (!opened.session.isOpen()) {
-            return status(StructureCalls.NO_HANDLE);
+            return CallRunner.status(StructureCalls.NO_HANDLE);
         }
         if (type == StructureCalls.QUERY) {
-            return start(() -> opened.service.serve(request, false));
+            return runner.run(() -> opened.service.serve(request, false));
         }
         return opened.lanes.once(Byte.toUnsignedInt(request.get()), request.getLong(),
-                () -> keptBytes.get() > KEPT_BYTES_MAX ? status(StructureCalls.DECLINED)
-                        : start(() -> opened.service.serve(request, true)));
-    }
-
-    private static CompletableFuture<byte[]> status(byte status) {
-        return CompletableFuture.completedFuture(new byte[] {status});
-    }
-
-    private CompletableFuture<byte[]> start(Supplier<byte[]> work) {
-        if (!pending.tryAcquire()) {
-            return status(StructureCalls.DECLINED);
-        }
-        return CompletableFuture.supplyAsync(() -> respond(work), task -> THREADS.newThread(() -> {
-            running.acquireUninterruptibly();
-            try {
-                task.run();
-            } finally {
-                running.release();
-                pending.release();
-            }
-        }).start());
-    }
-
-    private static byte[] respond(Supplier<byte[]> work) {
-        try {
-            return Bytes.concat(new byte[] {StructureCalls.DONE}, work.get());
-        } catch (RuntimeException | OutOfMemoryError e) {
-            LOG.log(Level.DEBUG, "the node did not run a call on a structure", e);
-            boolean isInDoubt = e instanceof Error
-                    || (e instanceof LeaseException typed && typed.effect() == LeaseException.Effect.UNKNOWN);
-            return new byte[] {isInDoubt ? StructureCalls.IN_DOUBT : StructureCalls.DECLINED};
-        }
+                () -> keptBytes.get() > KEPT_BYTES_MAX ? CallRunner.status(StructureCalls.DECLINED)
+                        : runner.run(() -> opened.service.serve(request, true)));
     }
 
     private byte[] open(Call call, ByteBuffer description) {

@@ -5,6 +5,7 @@ import io.leasehold.lease.call.Call;
 import io.leasehold.lease.call.CallProvider;
 import io.leasehold.lease.call.Delegation;
 import io.leasehold.structures.internal.handle.StructureCalls;
+import io.leasehold.structures.internal.memory.leased.SystemSources;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -52,7 +53,7 @@ public final class StructureProvider implements CallProvider {
     // The action cannot fail, so nothing reads the stage that it returns.
     @SuppressWarnings("FutureReturnValueIgnored")
     private ServedClient admit(Delegation delegation) {
-        ServedClient client = clients.computeIfAbsent(delegation, _ -> new ServedClient(delegation, keptBytes));
+        ServedClient client = clients.computeIfAbsent(delegation, _ -> new ServedClient(delegation, keptBytes, SystemSources.NANOS));
         delegation.whenEnded().thenRun(() -> Thread.ofVirtual().name("leasehold-node-delegate").start(() -> {
             client.close();
             clients.remove(delegation, client);
