@@ -9,6 +9,7 @@ import io.leasehold.structures.internal.value.Stored;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /// Operations on single keys of a [RemoteHashMap], reads and writes mixed, that are carried out together: 64 of them cost about as many
@@ -29,6 +30,9 @@ import org.jspecify.annotations.Nullable;
 /// @param <K> the keys
 /// @param <V> the values
 public final class MapBatch<K, V> {
+    /// A load leaves its attachment after so many keys, so that a sweep need not wait for all of it.
+    private static final int LOAD_KEYS = 16 * MapDriver.BATCH_KEYS;
+
     private final Calls<MapEngine<K, V>> calls;
     private final Codec<V> codec;
     private final long lifeNanos;
@@ -120,14 +124,27 @@ public final class MapBatch<K, V> {
 
     /// @param name for messages
     void execute(String name) {
+        execute(name, MapDriver.BATCH_KEYS, (map, batch) -> batch.executeGroup(map.driver()));
+    }
+
+    /// As [#execute()], but no operation waits for a split while others can go on. After a failure any of them may be left undone.
+    void load(String name) {
+        if (keys.size() <= MapDriver.BATCH_KEYS) {
+            execute(name);
+        } else {
+            execute(name, LOAD_KEYS, (map, batch) -> batch.loadGroup(map.driver()));
+        }
+    }
+
+    private void execute(String name, int groupKeys, BiFunction<MapEngine<K, V>, MapBatch<K, V>, MapBatch<K, V>> step) {
         if (wasExecuted) {
             throw new IllegalStateException("the batch was executed already: clear it first");
         }
         wasExecuted = true;
         try {
             operation = name;
-            for (from = 0; from < keys.size(); from += MapDriver.BATCH_KEYS) {
-                calls.call(this, (map, batch) -> batch.executeGroup(map.driver()));
+            for (from = 0; from < keys.size(); from += groupKeys) {
+                calls.call(this, step);
             }
         } catch (LeaseException e) {
             throw changes.stream().anyMatch(Change::hasChanged) ? e.afterPartialEffect() : e;
@@ -136,6 +153,12 @@ public final class MapBatch<K, V> {
 
     private MapBatch<K, V> executeGroup(MapDriver<K, V> driver) {
         driver.runBatch(operation, keys, changes, from, Math.min(keys.size(), from + MapDriver.BATCH_KEYS));
+        return this;
+    }
+
+    private MapBatch<K, V> loadGroup(MapDriver<K, V> driver) {
+        int end = Math.min(keys.size(), from + LOAD_KEYS);
+        driver.load(operation, keys.subList(from, end), changes.subList(from, end));
         return this;
     }
 

@@ -346,7 +346,7 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, AutoClose
         MapBatch<K, V> batch = batch();
         // At first all of them, as they are now: the map that they come from may change meanwhile.
         entries.forEach((key, value) -> batch.add(key(key), Change.Kind.SET, value(value), life));
-        batch.execute("putAll");
+        batch.load("putAll");
     }
 
     /// Removes the entries of `keys`; each at some time during the call, in any order. Costs as many round trips for 64 keys as

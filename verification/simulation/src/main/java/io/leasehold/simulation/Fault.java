@@ -32,7 +32,7 @@ enum Fault {
     P7_NOBODY_SUCCEEDS_A_DEAD_SPLITTER(Scenario.SPLITS, "structures.internal.map.resize.Resizer", "finish", "settle", SKIPPED),
     LOST_RACES_COUNT_AS_WON(Scenario.MAP, "structures.internal.map.MapOperation", "takeDecision", "take", SKIPPED_AS_TRUE),
     DOUBT_IS_IGNORED(Scenario.MAP, "structures.internal.map.MapOperation", "inspect", "isDone", SKIPPED),
-    A_SPLIT_LEAVES_ENTRIES_OUT(Scenario.SPLITS, "structures.internal.map.resize.SubtableCopy", "split", "setAtIndex", SKIPPED),
+    A_SPLIT_LEAVES_ENTRIES_OUT(Scenario.SPLITS, "structures.internal.map.resize.SubtableCopy", "distribute", "setAtIndex", SKIPPED),
 
     // ---- RemoteQueue
     ELEMENTS_ARE_PUT_TWICE(Scenario.QUEUE, "structures.internal.queue.QueueTail$Putting", "fill", "publish", SKIPPED),

@@ -2,6 +2,7 @@ package io.leasehold.structures.internal.map;
 
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.structures.Codec;
+import io.leasehold.structures.internal.map.state.LocationCache;
 import io.leasehold.structures.internal.value.Stored;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
@@ -47,6 +48,9 @@ public final class Change<V> implements Intent<V> {
     private long slot;
     private long word;
     private int blockBytes;
+    private long since;
+    /// What the location holds, if that is known before the operation.
+    private @Nullable MemorySegment known;
 
     private Change(Kind kind, Codec<V> codec, @Nullable V value, @Nullable Predicate<MemorySegment> expected, long lifeNanos) {
         this.codec = codec;
@@ -162,10 +166,30 @@ public final class Change<V> implements Intent<V> {
     }
 
     @Override
-    public void located(long newSlot, long newWord, int newBlockBytes) {
+    public void located(long newSlot, long newWord, int newBlockBytes, long newSince) {
+        since = newSince;
         slot = newSlot;
         word = newWord;
         blockBytes = newBlockBytes;
+    }
+
+    /// Lets a conditional replacement decide without reading the entry, since `earlier` has stored the value that it expects. That value
+    /// must not expire.
+    Change<V> after(Change<V> earlier, Stored<V> stored) {
+        located(earlier.slot, earlier.word, earlier.blockBytes, earlier.since);
+        known = word == 0 ? null : stored.bytes();
+        return this;
+    }
+
+    @Override
+    public @Nullable MemorySegment recall(LocationCache.Location into) {
+        // A retry must not pair the value with a location that the first attempt has found.
+        MemorySegment once = known;
+        known = null;
+        if (once != null) {
+            into.set(slot, word, blockBytes, since);
+        }
+        return once;
     }
 
     /// Writes where the entry is; the word is 0 if that is unknown.

@@ -149,7 +149,7 @@ public final class HotKeys<K, V> {
             boolean isCommitted = false;
             RuntimeException failure = null;
             try {
-                isCommitted = line.close(group, remainingNanos()) && commit(group.base().stored(), group.last().stored());
+                isCommitted = line.close(group, remainingNanos()) && commit(line, group.base().stored(), group.last().stored());
                 return isCommitted;
             } catch (RuntimeException e) {
                 failure = e;
@@ -162,17 +162,24 @@ public final class HotKeys<K, V> {
             }
         }
 
-        private boolean commit(@Nullable Stored<V> base, @Nullable Stored<V> last) {
+        private boolean commit(KeyLine<V> line, @Nullable Stored<V> base, @Nullable Stored<V> last) {
             Codec<V> values = codecs.values();
             Change<V> change;
             if (base == null) {
                 change = last == null ? Change.contains(values) : Change.putIfAbsent(values, last.value(), lifeNanos);
+            } else if (last == null) {
+                change = Change.remove(values, base::hasBytes);
             } else {
-                change = last == null ? Change.remove(values, base::hasBytes)
-                        : Change.replace(values, base::hasBytes, last.value(), lifeNanos);
+                Change<V> replace = Change.replace(values, base::hasBytes, last.value(), lifeNanos);
+                Change<V> earlier = lifeNanos == 0 ? line.commitOf(base) : null;
+                change = earlier == null ? replace : replace.after(earlier, base);
             }
             calls.call(map -> map.driver().run(operation, key.value(), change.at(key)));
-            return change.wasPresent() == (base != null);
+            boolean isCommitted = change.wasPresent() == (base != null);
+            if (isCommitted && last != null) {
+                line.noteCommit(new KeyLine.Commit<>(change, last));
+            }
+            return isCommitted;
         }
     }
 }

@@ -1,5 +1,6 @@
 package io.leasehold.structures.internal.map;
 
+import io.leasehold.structures.internal.map.state.LocationCache;
 import java.lang.foreign.MemorySegment;
 import org.jspecify.annotations.Nullable;
 
@@ -48,7 +49,14 @@ sealed interface Intent<V> permits Change, Remapping {
     Action absent();
 
     /// Notes where the entry is after the operation.
-    default void located(long slot, long word, int blockBytes) {
+    default void located(long slot, long word, int blockBytes, long since) {
+    }
+
+    /// If it is known that a slot held a value that this intent replaces, sets `into` to that slot.
+    ///
+    /// @return that value, or `null`
+    default @Nullable MemorySegment recall(LocationCache.Location into) {
+        return null;
     }
 
     /// Notes that the operation has ended with the last action.

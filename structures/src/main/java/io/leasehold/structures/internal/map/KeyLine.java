@@ -21,6 +21,11 @@ final class KeyLine<V> {
     private @Nullable Group<V> latest;
     /// Opens when the caller ends who runs alone to learn the tail.
     private @Nullable CountDownLatch probe;
+    private volatile @Nullable Commit<V> lastCommit;
+
+    /// A change that has stored a value.
+    record Commit<V>(Change<V> change, Stored<V> stored) {
+    }
 
     /// What an entry holds.
     ///
@@ -90,6 +95,16 @@ final class KeyLine<V> {
 
     @Nullable State<V> tail() {
         return tail;
+    }
+
+    void noteCommit(Commit<V> commit) {
+        lastCommit = commit;
+    }
+
+    /// The change that has stored this very object, if it was the last.
+    @Nullable Change<V> commitOf(Stored<V> stored) {
+        Commit<V> last = lastCommit;
+        return last != null && last.stored == stored ? last.change : null;
     }
 
     int losses() {

@@ -2,6 +2,7 @@ package io.leasehold.structures.internal.map;
 
 import io.leasehold.structures.internal.handle.CallLink;
 import io.leasehold.structures.internal.handle.StructureCalls;
+import io.leasehold.structures.internal.map.layout.SlotWord;
 import io.leasehold.structures.internal.map.state.ExpiryClock;
 import io.leasehold.structures.internal.map.state.LocationCache;
 import io.leasehold.structures.internal.map.state.MapContext;
@@ -19,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 /// results    = time (outcome:u8 word:u64 slot:u64 blockBytes:u32 previous:bytes)*
 /// time       = 0:u8 0:u64 | 1:u8 nanos:u64
 /// ```
-/// The results say where each entry is, so the next operation on its key takes one round trip without the node's help. While
-/// cached locations are often stale, all operations are called.
+/// The results say where each entry is, with the bucket in the low bits of `slot`. The next operation on its key then takes one round trip
+/// without the node's help. While cached locations are often stale, all operations are called.
 final class MapCalls<K, V> {
     /// The code of a kind is its index here.
     static final List<Change.Kind> KINDS = List.of(Change.Kind.GET, Change.Kind.CONTAINS, Change.Kind.PUT, Change.Kind.SET,
@@ -65,7 +66,7 @@ final class MapCalls<K, V> {
             Called one = admit(keys.get(i), changes.get(i));
             if (one != null) {
                 called.add(one);
-                gains = gains || (one.change.writes() && !one.change.isEager()) || !context.locations().find(one.tag, location);
+                gains = gains || !takesOneRoundTrip(one, location);
             }
         }
         if (gains && !called.isEmpty() && link.isReady()) {
@@ -74,6 +75,11 @@ final class MapCalls<K, V> {
                 take(called, response);
             }
         }
+    }
+
+    private boolean takesOneRoundTrip(Called one, LocationCache.Location location) {
+        return context.locations().find(one.tag, location) && (!one.change.writes()
+                || (one.change.isEager() && context.memory().mayRely(SlotWord.address(location.word()), location.since())));
     }
 
     private @Nullable Called admit(K key, Change<V> change) {
@@ -143,10 +149,10 @@ final class MapCalls<K, V> {
         }
     }
 
-    /// A response shows at no cost whether the cached location would have been right. After a write only the slot can tell.
+    /// A response shows at no cost whether the cached location would have been right. After a write only its position can tell.
     private void noteMiss(Called one, long slot, long word, LocationCache.Location location) {
         if (word != 0 && context.locations().find(one.tag, location)) {
-            context.locations().misses().note(location.slot() == slot && (one.change.writes() || location.word() == word));
+            context.locations().misses().note(location.hasPositionOf(slot) && (one.change.writes() || location.word() == word));
         }
     }
 

@@ -67,6 +67,11 @@ final class MapOperation<K, V> {
     private long tag;
     private long since;
     private long placeSince;
+    /// The value at [#location], if the intent knows it.
+    private @Nullable MemorySegment recalled;
+    private boolean isCached;
+    private boolean hasMissed;
+    private boolean isPostponed;
     /// Whether the word that [#swap] expects was remembered, and not read by this operation.
     private boolean isUnseen;
     /// Whether the decision replaces a value that the caller wants, and that the operation has not read.
@@ -99,6 +104,7 @@ final class MapOperation<K, V> {
     /// Takes a key on; [#begin()] has to follow.
     void prepare(K key, Intent<V> newIntent) {
         intent = newIntent;
+        isPostponed = false;
         next = MapStep.AGAIN;
         phase = Phase.LOCATE;
         block.begin(key, newIntent);
@@ -125,6 +131,8 @@ final class MapOperation<K, V> {
         patientRounds = 0;
         damages = 0;
         hasEmptied = false;
+        isCached = false;
+        hasMissed = false;
         isUnseen = false;
         lacksPrevious = false;
         placeSince = place.begin(hash);
@@ -134,16 +142,14 @@ final class MapOperation<K, V> {
             since = next == MapStep.DONE ? Long.MAX_VALUE : Math.min(since, kept.since());
             return since;
         }
-        if (!context.locations().find(tag, location)) {
+        recalled = intent().recall(location);
+        isCached = recalled != null || context.locations().find(tag, location);
+        if (!isCached) {
             return since;
         }
-        if (place.isKnown() && !pair.isIn(place.subtable(), location.slot())) {
-            // The subtable has been split or joined since.
-            context.locations().misses().note(false);
-            context.locations().remove(tag);
-            return since;
-        }
-        if (!context.memory().mayRely(location.slot(), location.since())) {
+        // If the subtable has been split since, the directory's entry vouches for the slot, and the location only for the block.
+        boolean hasMoved = place.isKnown() && location.follow(pair, place.subtable());
+        if (!hasMoved && !context.memory().mayRely(location.slot(), location.since())) {
             // With a place that is too old the access would start over, and with it all operations that share it. But a slot of this key
             // in the subtable that has it now is one still, and says whether it leads where it did.
             if (place.isKnown()) {
@@ -151,10 +157,13 @@ final class MapOperation<K, V> {
             }
             return since;
         }
-        since = location.since();
+        since = hasMoved ? placeSince : location.since();
         phase = Phase.CACHED;
-        boolean mayDecide = intent().isBlind() || (intent().isEager() && !confirms);
-        if (mayDecide && context.memory().mayRely(SlotWord.address(location.word()), since)) {
+        boolean mayDecide = intent().isBlind() || ((intent().isEager() || recalled != null) && !confirms);
+        long oldest = Math.min(since, location.since());
+        if (mayDecide && context.memory().mayRely(SlotWord.address(location.word()), oldest)
+                && (!hasMoved || context.memory().mayRely(location.slot(), oldest))) {
+            since = oldest;
             phase = Phase.DECIDE;
             isUnseen = true;
         }
@@ -202,6 +211,13 @@ final class MapOperation<K, V> {
     /// Ends without a result.
     void giveUp() {
         next = MapStep.DONE;
+    }
+
+    /// Ends an operation that waits for a split, if it has left nothing behind. Its intent is then still to be carried out.
+    boolean tryPostpone() {
+        isPostponed = doubt == null && !swap.owes();
+        next = isPostponed ? MapStep.DONE : next;
+        return isPostponed;
     }
 
     long hash() {
@@ -332,9 +348,9 @@ final class MapOperation<K, V> {
     }
 
     private void prepareUnseen() {
-        lacksPrevious = intent().readsValue();
+        lacksPrevious = intent().readsValue() && recalled == null;
         if (!lacksPrevious) {
-            intent().present(MemorySegment.NULL);
+            intent().present(Objects.requireNonNullElse(recalled, MemorySegment.NULL));
         }
         block.placeNear(location.slot());
         block.prepare(intent());
@@ -430,10 +446,11 @@ final class MapOperation<K, V> {
     /// @param wasPosted whether the steps of the last phase may have been carried out
     void end(boolean normally, boolean wasPosted) {
         near.end();
-        if (intent != null && (next == MapStep.DONE || hasTakenEffect())) {
+        if (intent != null && !isPostponed && (next == MapStep.DONE || hasTakenEffect())) {
             intent.done();
         }
         intent = null;
+        recalled = null;
         doubt = null;
         block.image().trim();
         view.trim();
@@ -461,14 +478,30 @@ final class MapOperation<K, V> {
     private MapStep takeCached(Access access) {
         MemorySegment found = access.data(position);
         view.of(found);
-        boolean isSame = access.data(position + 1).get(LONG, 0) == location.word() && KeyValueBlock.holdsKey(found)
+        long word = access.data(position + 1).get(LONG, 0);
+        boolean isSame = word == location.word() && KeyValueBlock.holdsKey(found)
                 && view.isKeyIntact() && block.hasKeyOf(found);
-        context.locations().misses().note(isSame);
-        if (!isSame || intent().readsValue() && !view.isValueIntact()) {
-            context.locations().remove(tag);
-            return lookAgain();
+        if (!hasMissed) {
+            context.locations().misses().note(isSame);
         }
-        return decidePresent(access, location.slot(), location.word(), found, location.blockBytes());
+        if (!isSame || intent().readsValue() && !view.isValueIntact()) {
+            return afterMiss(word);
+        }
+        int foundBytes = KeyValueBlock.bytes(KeyValueBlock.keyBytes(found), KeyValueBlock.valueBytes(found));
+        return decidePresent(access, location.slot(), location.word(), found, foundBytes);
+    }
+
+    /// The cached slot held `word`. If another client has updated the entry, reading that block saves the round trip for the buckets.
+    private MapStep afterMiss(long word) {
+        boolean isFirst = !hasMissed;
+        hasMissed = true;
+        if (isFirst && location.tryUpdate(word)) {
+            isUnseen = false;
+            phase = Phase.CACHED;
+            return MapStep.AGAIN;
+        }
+        context.locations().remove(tag);
+        return lookAgain();
     }
 
     private MapStep inspect(Access access) {
@@ -663,10 +696,7 @@ final class MapOperation<K, V> {
         if (hasWon) {
             return won(access, swap.slot());
         }
-        if (isUnseen) {
-            context.locations().remove(tag);
-        }
-        return lookAgain();
+        return isUnseen ? afterMiss(swap.found()) : lookAgain();
     }
 
     /// The compare-and-swap that decides the operation has taken effect.
@@ -687,8 +717,10 @@ final class MapOperation<K, V> {
     }
 
     private void remember(Access access, long slot, long word, int blockBytes) {
-        context.locations().put(tag, slot, word, blockBytes, access.began());
-        intent().located(slot, word, blockBytes);
+        long withBucket = isCached && slot == location.slot() ? location.slotWithBucket()
+                : place.isKnown() ? pair.withBucket(place.subtable(), slot) : slot;
+        context.locations().put(tag, withBucket, word, blockBytes, access.began());
+        intent().located(withBucket, word, blockBytes, access.began());
     }
 
     /// Takes the block that the decision has replaced, and retires it.

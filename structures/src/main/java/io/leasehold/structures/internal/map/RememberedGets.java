@@ -191,15 +191,15 @@ final class RememberedGets<K, V> {
         if (!context.locations().find(get.tag, location) || location.blockBytes() > BLOCK_BYTES_MAX) {
             return false;
         }
-        get.since = location.since();
-        return context.memory().mayRely(location.slot(), get.since) || isInItsSubtable(get);
-    }
-
-    /// Whether the slot is one of the key's in the subtable that has it now, however long ago it was remembered.
-    private boolean isInItsSubtable(Get get) {
+        // A slot of the key in the subtable that has it now will do, however long ago it was remembered.
         get.since = place.begin(get.hash);
-        pair.locate(get.hash);
-        return place.isKnown() && pair.isIn(place.subtable(), get.location.slot());
+        if (place.isKnown()) {
+            pair.locate(get.hash);
+            location.follow(pair, place.subtable());
+            return true;
+        }
+        get.since = location.since();
+        return context.memory().mayRely(location.slot(), get.since);
     }
 
     private void addSteps(Access access, int from, int end) {
@@ -270,9 +270,9 @@ final class RememberedGets<K, V> {
             return false;
         }
         change.present(view.value());
-        // Where the lease on the slot was replaced since, so that the place itself could not be relied on any more.
-        if (location.since() != get.since) {
-            context.locations().put(get.tag, location.slot(), location.word(), location.blockBytes(), access.began());
+        // After a lease has been replaced, the next update of the key needs a second round trip unless the location is confirmed.
+        if (location.since() < get.since || !context.memory().mayRely(SlotWord.address(location.word()), location.since())) {
+            context.locations().put(get.tag, location.slotWithBucket(), location.word(), location.blockBytes(), access.began());
         }
         return true;
     }

@@ -13,6 +13,7 @@ final class SlotSwap {
     private long slot;
     private long expected;
     private long desired;
+    private long found;
     /// What the swap does to the number of entries, which is added behind it, and what has to be added besides because it was not
     /// as expected.
     private int change;
@@ -52,6 +53,11 @@ final class SlotSwap {
         return desired;
     }
 
+    /// What the slot held when the swap was carried out.
+    long found() {
+        return found;
+    }
+
     int change() {
         return change;
     }
@@ -84,7 +90,8 @@ final class SlotSwap {
     ///
     /// @param all whether all steps of the doorbell were carried out
     boolean take(Access access, boolean all) {
-        boolean hasWon = access.previous(position) == expected;
+        found = access.previous(position);
+        boolean hasWon = found == expected;
         boolean isCounted = changePosition != NONE && (all || access.executed(changePosition));
         owed += (hasWon ? change : 0) - (isCounted ? change : 0);
         return hasWon;

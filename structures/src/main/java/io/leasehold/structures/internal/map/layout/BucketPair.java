@@ -49,6 +49,25 @@ public final class BucketPair {
         return isWordOf(first, offset) || isWordOf(second, offset);
     }
 
+    /// Adds to the address of a slot which of the pair's four buckets it is in, using bits that its alignment leaves free.
+    ///
+    /// @return the bare address if the slot is not one of the pair's in that subtable
+    public long withBucket(long subtableAddress, long slot) {
+        long offset = slot - subtableAddress;
+        if (isWordOf(first, offset)) {
+            return slot | (offset - SubtableShape.offset(first)) / SubtableShape.BUCKET_BYTES;
+        }
+        return isWordOf(second, offset) ? slot | (2 + (offset - SubtableShape.offset(second)) / SubtableShape.BUCKET_BYTES) : slot;
+    }
+
+    /// The address of the slot that has the same position in another subtable, which is where a split puts the entry.
+    ///
+    /// @param bucket see [#withBucket]
+    public long samePosition(long subtableAddress, long slot, int bucket) {
+        return subtableAddress + SubtableShape.offset(bucket < 2 ? first : second) + (long) (bucket % 2) * SubtableShape.BUCKET_BYTES
+                + slot % SubtableShape.BUCKET_BYTES;
+    }
+
     private static boolean isWordOf(int combined, long offset) {
         long inBucket = offset - SubtableShape.offset(combined);
         return inBucket >= 0 && inBucket < SubtableShape.COMBINED_BYTES;

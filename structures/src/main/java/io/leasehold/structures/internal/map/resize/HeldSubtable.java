@@ -100,38 +100,44 @@ final class HeldSubtable implements AutoCloseable {
 
     /// Sets the F bit in every slot.
     void freeze(Access access, RetryBudget budget) {
+        // The loops over slots have methods of their own. Otherwise the JIT compiles all of `execute` into each, which takes seconds.
         int[] open = new int[words.length];
-        int count = 0;
-        for (int i = 0; i < words.length; i++) {
-            if (!SubtableShape.isHeader(i) && !SlotWord.isFrozen(words[i])) {
-                open[count++] = i;
-            }
-        }
-        while (count > 0) {
-            int stillOpen = 0;
+        for (int count = findUnfrozen(open); count > 0;) {
             for (int from = 0; from < count; from += STEPS_MAX) {
                 int to = Math.min(count, from + STEPS_MAX);
-                access.next();
-                for (int i = from; i < to; i++) {
-                    long word = words[open[i]];
-                    access.compareAndSwap(addressOf(open[i]), word, SlotWord.freeze(word));
-                }
+                postFreeze(access, open, from, to);
                 access.execute();
-                for (int i = from; i < to; i++) {
-                    int index = open[i];
-                    long before = access.previous(i - from);
-                    if (before == words[index] || SlotWord.isFrozen(before)) {
-                        words[index] = SlotWord.freeze(before);
-                    } else {
-                        words[index] = before;
-                        open[stillOpen++] = index;
-                    }
-                }
+                takeFreeze(access, open, from, to);
             }
-            count = stillOpen;
+            count = findUnfrozen(open);
             if (count > 0) {
                 budget.retry("freeze", null);
             }
+        }
+    }
+
+    private int findUnfrozen(int[] into) {
+        int count = 0;
+        for (int i = 0; i < words.length; i++) {
+            if (!SubtableShape.isHeader(i) && !SlotWord.isFrozen(words[i])) {
+                into[count++] = i;
+            }
+        }
+        return count;
+    }
+
+    private void postFreeze(Access access, int[] open, int from, int to) {
+        access.next();
+        for (int i = from; i < to; i++) {
+            long word = words[open[i]];
+            access.compareAndSwap(addressOf(open[i]), word, SlotWord.freeze(word));
+        }
+    }
+
+    private void takeFreeze(Access access, int[] open, int from, int to) {
+        for (int i = from; i < to; i++) {
+            long before = access.previous(i - from);
+            words[open[i]] = before == words[open[i]] ? SlotWord.freeze(before) : before;
         }
     }
 

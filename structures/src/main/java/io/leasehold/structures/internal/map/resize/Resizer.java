@@ -299,10 +299,11 @@ public final class Resizer {
             int bytes = splits ? 2 * shape.bytes() : shape.bytes();
             // First the memory: without it nothing is begun.
             long block = memory.allocate(HeapKind.INDEX, bytes);
-            try {
+            // Writers wait from the freeze until the forwarding, so no request to the node's control thread lies between the two.
+            try (Exclusive right = memory.exclusive(block, bytes, budget.remaining())) {
                 held.freeze(access, budget);
                 SubtableCopy copy = new SubtableCopy(shape, access, budget);
-                return splits ? copy.split(held, block) : copy.same(held, block);
+                return splits ? copy.split(held, block, right) : copy.same(held, block, right);
             } catch (RuntimeException e) {
                 memory.abandon(HeapKind.INDEX, block, bytes);
                 throw e;

@@ -7,6 +7,7 @@ import io.leasehold.structures.internal.map.layout.KeyValueBlock;
 import io.leasehold.structures.internal.map.layout.SlotWord;
 import io.leasehold.structures.internal.map.layout.SubtableShape;
 import io.leasehold.structures.internal.memory.Access;
+import io.leasehold.structures.internal.memory.Exclusive;
 import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.memory.RetryBudget;
 import io.leasehold.structures.internal.memory.StaleAccess;
@@ -14,6 +15,7 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
+import java.util.stream.IntStream;
 
 /// What takes the place of frozen subtables: put together in local memory, then written with one WRITE to a block that nobody
 /// knows of yet. For one thread.
@@ -35,35 +37,32 @@ final class SubtableCopy {
     /// Writes two children of `parent` to `block`, with each entry at the position that it had.
     ///
     /// @return the header that says so
-    long split(HeldSubtable parent, long block) {
+    long split(HeldSubtable parent, long block, Exclusive right) {
         MemorySegment image = image(2);
         int depth = parent.depth();
         headers(image, 0, depth + 1, parent.suffix());
         headers(image, 1, depth + 1, parent.suffix() | 1L << depth);
-        int[] entries = new int[parent.words()];
-        int count = 0;
-        for (int i = 0; i < parent.words(); i++) {
-            if (parent.isEntry(i)) {
-                entries[count++] = i;
-            }
-        }
-        long[] hashes = hashes(parent, entries, count);
-        for (int i = 0; i < count; i++) {
-            long child = hashes[i] >>> depth & 1;
+        int[] entries = IntStream.range(0, parent.words()).filter(parent::isEntry).toArray();
+        distribute(parent, entries, hashes(parent, entries, entries.length), image);
+        right.write(block, image);
+        return HeaderWord.moved(depth, block);
+    }
+
+    private void distribute(HeldSubtable parent, int[] entries, long[] hashes, MemorySegment image) {
+        for (int i = 0; i < entries.length; i++) {
+            long child = hashes[i] >>> parent.depth() & 1;
             image.setAtIndex(LONG, child * shape.words() + entries[i], SlotWord.thaw(parent.word(entries[i])));
         }
-        write(block, image);
-        return HeaderWord.moved(depth, block);
     }
 
     /// Writes a copy of `old` to `block`.
     ///
     /// @return the header that says so
-    long same(HeldSubtable old, long block) {
+    long same(HeldSubtable old, long block, Exclusive right) {
         MemorySegment image = image(1);
         headers(image, 0, old.depth(), old.suffix());
         put(image, old);
-        write(block, image);
+        right.write(block, image);
         return HeaderWord.joined(old.depth(), block);
     }
 
@@ -145,24 +144,32 @@ final class SubtableCopy {
         for (int from = 0; from < count; from += HeldSubtable.STEPS_MAX) {
             int to = Math.min(count, from + HeldSubtable.STEPS_MAX);
             readHeaders(held, entries, from, to);
-            for (int i = from; i < to; i++) {
-                long hash = KeyValueBlock.hash(access.data(i - from));
-                if (HashBits.fingerprint(hash) != SlotWord.fingerprint(held.word(entries[i]))
-                        || HashBits.suffix(hash, held.depth()) != held.suffix()) {
-                    throw held.strange(entries[i], hash);
-                }
-                hashes[i] = hash;
-            }
+            takeHeaders(held, entries, from, to, hashes);
         }
         return hashes;
     }
 
+    private void takeHeaders(HeldSubtable held, int[] entries, int from, int to, long[] hashes) {
+        for (int i = from; i < to; i++) {
+            long hash = KeyValueBlock.hash(access.data(i - from));
+            if (HashBits.fingerprint(hash) != SlotWord.fingerprint(held.word(entries[i]))
+                    || HashBits.suffix(hash, held.depth()) != held.suffix()) {
+                throw held.strange(entries[i], hash);
+            }
+            hashes[i] = hash;
+        }
+    }
+
+    private void postHeaders(HeldSubtable held, int[] entries, int from, int to) {
+        access.next();
+        for (int i = from; i < to; i++) {
+            access.readFound(SlotWord.address(held.word(entries[i])), KeyValueBlock.HEADER_BYTES);
+        }
+    }
+
     private void readHeaders(HeldSubtable held, int[] entries, int from, int to) {
         while (true) {
-            access.next();
-            for (int i = from; i < to; i++) {
-                access.readFound(SlotWord.address(held.word(entries[i])), KeyValueBlock.HEADER_BYTES);
-            }
+            postHeaders(held, entries, from, to);
             try {
                 access.execute();
                 return;

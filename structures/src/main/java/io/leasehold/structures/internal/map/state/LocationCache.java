@@ -2,6 +2,9 @@ package io.leasehold.structures.internal.map.state;
 
 import com.dynatrace.hash4j.hashing.Hasher64;
 import com.dynatrace.hash4j.hashing.Hashing;
+import io.leasehold.structures.internal.map.layout.BucketPair;
+import io.leasehold.structures.internal.map.layout.SlotWord;
+import io.leasehold.structures.internal.memory.Memory;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -22,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 ///        +------------------------------------------------------------------+
 ///    0   |           tag of the key, mixed with the other three words       |
 ///        +------------------------------------------------------------------+
-///    1   |                       address of the slot                        |
+///    1   |     address of the slot; the lowest two bits name its bucket     |
 ///        +------------------------------------------------------------------+
 ///    2   |                        word of the slot                          |
 ///        +------------------------------+-----------------------------------+
@@ -51,6 +54,7 @@ public final class LocationCache {
     private static final int SEGMENT_SETS = 64;
     /// A wrong guess at a longer block would waste more than a right one saves.
     private static final int BLOCK_BYTES_MAX = 2 << 20;
+    private static final long BUCKET_MASK = 3;
     private static final int SINCE_BITS = 40;
     private static final long SINCE_MASK = (1L << SINCE_BITS) - 1;
     /// Odd numbers without a pattern; what they multiply does not cancel out.
@@ -67,7 +71,52 @@ public final class LocationCache {
 
         /// The address of its slot.
         public long slot() {
+            return slot & ~BUCKET_MASK;
+        }
+
+        /// Takes a location that does not come from the cache; the arguments are those of [LocationCache#put].
+        public void set(long newSlot, long newWord, int newBlockBytes, long newSince) {
+            slot = newSlot;
+            word = newWord;
+            // A number out of range is nothing to rely on, and no lease is older than 0.
+            rest = (long) newBlockBytes << SINCE_BITS | (newSince < 0 || newSince > SINCE_MASK ? 0 : newSince);
+        }
+
+        /// The address with the bucket, as [LocationCache#put] takes it.
+        public long slotWithBucket() {
             return slot;
+        }
+
+        /// Whether a slot, as [LocationCache#put] takes it, has this position in its subtable.
+        public boolean hasPositionOf(long slotWithBucket) {
+            return (slot ^ slotWithBucket) % Memory.GRANULE == 0;
+        }
+
+        /// Moves the guess to the same position in `subtable`, if it lies in another. A split leaves each entry at its position.
+        ///
+        /// @param pair located for the key
+        /// @return whether it has moved
+        public boolean follow(BucketPair pair, long subtable) {
+            if (pair.isIn(subtable, slot())) {
+                return false;
+            }
+            int bucket = (int) (slot & BUCKET_MASK);
+            slot = pair.samePosition(subtable, slot(), bucket) | bucket;
+            return true;
+        }
+
+        /// Guesses that `newWord`, which the slot was found to hold instead, is an update of the same key. Nothing vouches for the new
+        /// block, so the caller must read it.
+        ///
+        /// @return whether that can be
+        public boolean tryUpdate(long newWord) {
+            if (newWord == word || !SlotWord.isCommitted(newWord) || SlotWord.isFrozen(newWord) || SlotWord.units(newWord) == SlotWord.LARGE
+                    || SlotWord.fingerprint(newWord) != SlotWord.fingerprint(word)) {
+                return false;
+            }
+            word = newWord;
+            rest = (long) SlotWord.units(newWord) * Memory.GRANULE << SINCE_BITS | since();
+            return true;
         }
 
         /// The word in the slot: committed, not frozen.
@@ -228,6 +277,8 @@ public final class LocationCache {
     }
 
     /// Remembers where the entry of a key is.
+    ///
+    /// @param slot as [BucketPair#withBucket] gives it
     public void put(long tag, long slot, long word, int blockBytes, long since) {
         // A number out of range: nothing for others to rely on.
         if (setsMax == 0 || since < 0 || since > SINCE_MASK || blockBytes > BLOCK_BYTES_MAX) {
@@ -277,8 +328,8 @@ public final class LocationCache {
 
     private static void put(Table into, long tag, long slot, long word, long rest) {
         long[] words = into.make(tag);
-        int at = place(words, into.place(tag), tag, slot);
-        if ((long) WORDS.getOpaque(words, at + 1) != slot || (long) WORDS.getOpaque(words, at + 2) == 0) {
+        int at = place(words, into.place(tag), tag);
+        if (!isOf(words, at, tag)) {
             into.taken++;
         }
         if ((long) WORDS.getOpaque(words, at + 3) != rest || (long) WORDS.getOpaque(words, at + 2) != word
@@ -290,10 +341,10 @@ public final class LocationCache {
         }
     }
 
-    /// The place for an entry: the one that its slot has already, one that is free, or one that is taken from another.
-    private static int place(long[] words, int set, long tag, long slot) {
+    /// The place for an entry: the one that its key has already, one that is free, or one that is taken from another.
+    private static int place(long[] words, int set, long tag) {
         for (int i = 0; i < NEIGHBOURS; i++) {
-            int place = placeIn(words, neighbour(set, i), slot);
+            int place = placeIn(words, neighbour(set, i), tag);
             if (place >= 0) {
                 return place;
             }
@@ -302,11 +353,11 @@ public final class LocationCache {
         return set + (int) (tag >>> Long.SIZE - 2) * PLACE_WORDS;
     }
 
-    /// The place in `set` that a slot has already, or one that is free; negative if there is neither.
-    private static int placeIn(long[] words, int set, long slot) {
+    /// The place in `set` that a key has already, or one that is free; negative if there is neither.
+    private static int placeIn(long[] words, int set, long tag) {
         int free = -1;
         for (int at = set; at < set + SET_WORDS; at += PLACE_WORDS) {
-            if ((long) WORDS.getOpaque(words, at + 1) == slot) {
+            if (isOf(words, at, tag)) {
                 return at;
             }
             if (free < 0 && (long) WORDS.getOpaque(words, at + 2) == 0) {
@@ -330,14 +381,17 @@ public final class LocationCache {
 
     private static void remove(Table from, long[] words, int set, long tag) {
         for (int at = set; at < set + SET_WORDS; at += PLACE_WORDS) {
-            long slot = (long) WORDS.getOpaque(words, at + 1);
-            long word = (long) WORDS.getOpaque(words, at + 2);
-            long rest = (long) WORDS.getOpaque(words, at + 3);
-            if ((long) WORDS.getOpaque(words, at) == mix(tag, slot, word, rest) && word != 0) {
+            if (isOf(words, at, tag)) {
                 WORDS.setOpaque(words, at + 2, 0);
                 from.taken--;
             }
         }
+    }
+
+    private static boolean isOf(long[] words, int at, long tag) {
+        long word = (long) WORDS.getOpaque(words, at + 2);
+        return word != 0 && (long) WORDS.getOpaque(words, at)
+                == mix(tag, (long) WORDS.getOpaque(words, at + 1), word, (long) WORDS.getOpaque(words, at + 3));
     }
 
     private static long mix(long tag, long slot, long word, long rest) {

@@ -1,6 +1,6 @@
 package io.leasehold.structures.internal.map.state;
 
-/// How often cached locations have turned out stale lately, as a moving average. Splits and the writes of other clients make them stale.
+/// How often cached locations have turned out stale lately, as a moving average. The writes of other clients make them stale.
 ///
 /// Threads may overwrite each other's updates, which only delays the estimate.
 public final class MissRate {

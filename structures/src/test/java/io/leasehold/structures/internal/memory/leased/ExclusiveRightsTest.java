@@ -68,7 +68,8 @@ final class ExclusiveRightsTest {
                 assertThatThrownBy(() -> take(own, Duration.ZERO)).isInstanceOf(LeaseConflictException.class);
                 assertThatThrownBy(() -> take(own, Duration.ofMillis(5))).isInstanceOf(LeaseConflictException.class);
             }
-            take(own, Duration.ZERO).close();
+            // A holder does not wait for its release, so only its own session is sure to find the range free at once.
+            take(own, holder == own ? Duration.ZERO : PATIENCE).close();
         }
     }
 
