@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class EverydayCommandTest {
     private static String run(String... more) throws Exception {
         return BenchProcess.run(ObjectArrays.concat(new String[] {"everyday", "--keys", "200", "--first-puts", "20", "--turns", "1",
-            "--turn-millis", "20"}, more, String.class));
+            "--warm-up-turns", "0", "--turn-millis", "20"}, more, String.class));
     }
 
     @Test

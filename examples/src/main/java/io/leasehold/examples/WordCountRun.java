@@ -27,7 +27,9 @@ import org.jspecify.annotations.Nullable;
 final class WordCountRun {
     /// A tally notes the chunks it counted, so their number must stay small.
     private static final long TEXT_BYTES_MAX = (long) Chunk.TEXT_MEBIBYTES_MAX << 20;
-    private static final long NODE_MEGABYTES = 512;
+    /// A node zeroes its memory when it starts, so it gets what the text needs.
+    private static final long NODE_MEGABYTES_MIN = 64;
+    private static final long NODE_BYTES_PER_TEXT_BYTE = 7;
     private static final Duration RENDEZVOUS_PATIENCE = Duration.ofSeconds(10);
     private static final Duration START_PATIENCE = Duration.ofSeconds(30);
     private static final Duration STALL_PATIENCE = Duration.ofSeconds(120);
@@ -54,10 +56,10 @@ final class WordCountRun {
     /// @return the exit code: 0 if the totals are right
     /// @throws IllegalStateException if a process fails that the others cannot do without, or nothing moves any more
     int run() throws IOException, InterruptedException {
-        requireFiles();
+        long textBytes = requireFiles();
         try {
             if (options.node().isEmpty() && options.conf().isEmpty()) {
-                nodes.add(start("node", "io.leasehold.lease.NodeMain", nodeArguments()));
+                nodes.add(start("node", "io.leasehold.lease.NodeMain", nodeArguments(textBytes)));
             }
             // Counted here while the node starts.
             chunks = Chunk.split(options.files(), options.encoding());
@@ -81,7 +83,8 @@ final class WordCountRun {
         }
     }
 
-    private void requireFiles() throws IOException {
+    /// Returns how many bytes they hold.
+    private long requireFiles() throws IOException {
         long bytes = 0;
         for (Path file : options.files()) {
             if (!Files.isReadable(file) || Files.isDirectory(file)) {
@@ -92,6 +95,7 @@ final class WordCountRun {
         if (bytes == 0 || bytes > TEXT_BYTES_MAX) {
             throw new IllegalArgumentException("the files hold " + bytes + " bytes, not 1 to " + TEXT_BYTES_MAX);
         }
+        return bytes;
     }
 
     private ChildProcess start(String name, String mainClass, List<String> arguments) throws IOException {
@@ -100,8 +104,9 @@ final class WordCountRun {
         return process;
     }
 
-    private List<String> nodeArguments() {
-        List<String> arguments = new ArrayList<>(List.of("--memory", NODE_MEGABYTES + "m", "--until-stdin-closes"));
+    private List<String> nodeArguments(long textBytes) {
+        long megabytes = NODE_MEGABYTES_MIN + (NODE_BYTES_PER_TEXT_BYTE * textBytes >> 20);
+        List<String> arguments = new ArrayList<>(List.of("--memory", megabytes + "m", "--until-stdin-closes"));
         if (!options.device().isEmpty()) {
             arguments.addAll(List.of("--device", options.device()));
         }

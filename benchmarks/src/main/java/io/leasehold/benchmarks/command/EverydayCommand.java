@@ -1,6 +1,5 @@
 package io.leasehold.benchmarks.command;
 
-import com.google.common.net.HostAndPort;
 import io.leasehold.benchmarks.process.BusyCores;
 import io.leasehold.benchmarks.process.Host;
 import io.leasehold.benchmarks.process.Resources;
@@ -17,6 +16,7 @@ import io.leasehold.benchmarks.worker.Unconnected;
 import io.leasehold.benchmarks.worker.Worker;
 import io.leasehold.benchmarks.workload.EverydayRow;
 import io.leasehold.benchmarks.workload.EverydayStore;
+import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.Link;
 import io.leasehold.testsupport.Relay;
 import java.io.IOException;
@@ -60,8 +60,10 @@ public final class EverydayCommand implements Callable<Integer> {
     @Option(names = "--round-trip-micros", paramLabel = "N", description = "a delay that a relay adds to TCP; leaves shared memory out")
     private int roundTripMicros;
 
-    @Option(names = "--turns", paramLabel = "N", description = "measured turns of each subject in each workload, after one of warm-up")
+    @Option(names = "--turns", paramLabel = "N", description = "measured turns of each subject in each workload")
     private int turns = 5;
+    @Option(names = "--warm-up-turns", paramLabel = "N", description = "turns before those, in which the JIT compiles the workload")
+    private int warmUpTurns = 3;
 
     @Option(names = "--turn-millis", paramLabel = "N", description = "the length of a turn")
     private int turnMillis = 1000;
@@ -82,7 +84,7 @@ public final class EverydayCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         if (IntStream.of(keys, firstPuts, turns, turnMillis).anyMatch(number -> number < 1) || valueBytes < Integer.BYTES
-                || roundTripMicros < 0 || links.contains(Link.LOCAL)) {
+                || roundTripMicros < 0 || warmUpTurns < 0 || links.contains(Link.LOCAL)) {
             System.err.println("leasehold bench: counts must be at least 1, a value 4 bytes, and links SHARED_MEMORY or TCP");
             return CommandLine.ExitCode.USAGE;
         }
@@ -130,11 +132,15 @@ public final class EverydayCommand implements Callable<Integer> {
 
     private String reach(Resources resources, String address) throws IOException {
         return roundTripMicros == 0 ? address
-                : resources.add(new Relay(HostAndPort.fromString(address).getPort(), Duration.ofNanos(roundTripMicros * 500L))).address();
+                : resources.add(new Relay(EndpointAddress.parse(address).port(), Duration.ofNanos(roundTripMicros * 500L))).address();
     }
 
     private static Subject connect(Resources resources, Host host, @Nullable Link link, EverydayStore.Opener server, long pid)
             throws IOException {
+        // A server has run for a while when an application connects, so its first client does not count.
+        try (Worker first = Worker.start("first-client", host, CLIENT_MEBIBYTES, new Unconnected())) {
+            first.perform(new ConnectAndPut(server));
+        }
         Worker client = resources.add(Worker.start("client", host, CLIENT_MEBIBYTES, new Unconnected()));
         return new Subject(link, server, pid, client, client.perform(new ConnectAndPut(server)));
     }
@@ -155,7 +161,7 @@ public final class EverydayCommand implements Callable<Integer> {
 
     private void measure(EverydayRow row, List<Subject> subjects, EverydayReport report) throws IOException {
         try (BusyCores _ = row == EverydayRow.BUSY ? BusyCores.start() : null) {
-            for (int turn = row.runsOnce() ? turns : 0; turn <= turns; turn++) {
+            for (int turn = row.runsOnce() ? turns : 1 - warmUpTurns; turn <= turns; turn++) {
                 for (Subject subject : subjects) {
                     EverydayReport.Turn result = subject.client.perform(new RunEveryday(subject.server, subject.serverPid, row,
                             row == EverydayRow.FIRST_PUTS ? firstPuts : keys, valueBytes, Duration.ofMillis(turnMillis)));

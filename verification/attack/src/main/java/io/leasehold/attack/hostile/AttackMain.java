@@ -1,5 +1,6 @@
 package io.leasehold.attack.hostile;
 
+import io.leasehold.lease.SessionOptions;
 import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.testkit.Await;
 import io.leasehold.testkit.Mutation;
@@ -26,6 +27,8 @@ import picocli.CommandLine.Option;
 public final class AttackMain implements Callable<Integer> {
     private static final double SLOWDOWN_MAX = 2;
     private static final Duration START = Duration.ofMinutes(3);
+    /// The node's loopback pair, and the honest client's control, data and spare queue pairs.
+    private static final int QUEUE_PAIRS = 2 + 2 + SessionOptions.defaults().spareQueuePairs();
     /// The speed is taken so many times with an attack and without one, in turns: a machine is not equally quick all the time.
     private static final int TURNS = 3;
 
@@ -85,6 +88,7 @@ public final class AttackMain implements Callable<Integer> {
         }
         out.printf("%n%-34s %10s  %s%n", "attack", "tries", anySpeed ? "" : "speed of an honest session");
         Await.until(START, "the honest client works", () -> Long.parseLong(honest.ask()) > 0);
+        Await.until(START, "the honest client has its spare queue pairs", () -> victim.ask().endsWith(" " + QUEUE_PAIRS + " queue pairs"));
         String before = victim.ask();
         FirstProcessor processor = new FirstProcessor(List.of(victim.process(), honest.process()));
         boolean lives = true;
