@@ -6,8 +6,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.common.collect.Maps;
 import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.LeaseException;
+import io.leasehold.lease.MemoryNode;
+import io.leasehold.lease.NodeOptions;
 import io.leasehold.rdma.Link;
+import io.leasehold.testkit.Await;
+import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -65,6 +70,24 @@ final class GrowthTest {
             other.replaceAll((key, _) -> 2 * key);
             assertThat(roundTrips(key -> assertThat(map.put(key, key)).isEqualTo(2 * key))).isEqualTo(3);
             assertThat(other).isEqualTo(entries(0, 21));
+        }
+    }
+
+    @Test
+    void locationsInChunksThatHaveGoneCostNoRequestEach() {
+        try (MemoryNode node = MemoryNode.start(NodeOptions.ofMemory(16 << 20));
+                Leasehold client = Leasehold.connect(node.address().toString());
+                var map = client.map("map", Codec.LONG, Codec.BYTES).open()) {
+            List<Long> keys = LongStream.range(0, 400).boxed().toList();
+            map.putAll(Maps.toMap(keys, _ -> new byte[8 << 10]));
+            try (Leasehold other = Leasehold.connect(node.address().toString())) {
+                other.map("map", Codec.LONG, Codec.BYTES).open().putAll(Maps.toMap(keys, _ -> new byte[1]));
+            }
+            // The handle gives up its leases when it has been idle.
+            Await.until(Duration.ofSeconds(60), "the old values' chunks have gone", () -> node.counts().heapBytes() < 1 << 20);
+
+            assertThat(map.getAll(keys)).hasSize(keys.size());
+            assertThat(client.session().counts().refusals()).isZero();
         }
     }
 

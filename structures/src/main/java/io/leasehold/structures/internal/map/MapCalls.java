@@ -78,7 +78,7 @@ final class MapCalls<K, V> {
     }
 
     private boolean takesOneRoundTrip(Called one, LocationCache.Location location) {
-        return context.locations().find(one.tag, location) && (!one.change.writes()
+        return context.locations().find(one.tag, location) && context.isWorthTrying(location) && (!one.change.writes()
                 || (one.change.isEager() && context.memory().mayRely(SlotWord.address(location.word()), location.since())));
     }
 

@@ -143,7 +143,7 @@ final class MapOperation<K, V> {
             return since;
         }
         recalled = intent().recall(location);
-        isCached = recalled != null || context.locations().find(tag, location);
+        isCached = recalled != null || (context.locations().find(tag, location) && context.isWorthTrying(location));
         if (!isCached) {
             return since;
         }

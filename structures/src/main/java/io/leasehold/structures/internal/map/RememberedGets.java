@@ -188,7 +188,7 @@ final class RememberedGets<K, V> {
 
     private boolean isKnown(Get get) {
         LocationCache.Location location = get.location;
-        if (!context.locations().find(get.tag, location) || location.blockBytes() > BLOCK_BYTES_MAX) {
+        if (!context.locations().find(get.tag, location) || location.blockBytes() > BLOCK_BYTES_MAX || !context.isWorthTrying(location)) {
             return false;
         }
         // A slot of the key in the subtable that has it now will do, however long ago it was remembered.

@@ -4,7 +4,9 @@ import com.dynatrace.hash4j.hashing.Hasher64;
 import com.dynatrace.hash4j.hashing.Hashing;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.MapOptions;
+import io.leasehold.structures.Protection;
 import io.leasehold.structures.internal.map.layout.MapRoot;
+import io.leasehold.structures.internal.map.layout.SlotWord;
 import io.leasehold.structures.internal.map.layout.SubtableShape;
 import io.leasehold.structures.internal.memory.FormatUpgrade;
 import io.leasehold.structures.internal.memory.Memory;
@@ -46,6 +48,13 @@ public record MapContext<K, V>(String name, Memory memory, MapOptions options, M
         expiry.follow(other.nodeClock());
         return new MapContext<>(name, other, options, codecs, root, directory, new SizeCounters(root, other), locations, hasher, expiry,
                 near, upgrade);
+    }
+
+    /// Whether to try a cached location. An old one may lead into a chunk that compaction has returned to the node. Finding that out takes
+    /// a control request and restarts the whole batch, for each such key, so an old location counts only if its chunk is leased.
+    public boolean isWorthTrying(LocationCache.Location location) {
+        return memory.mayRely(SlotWord.address(location.word()), Long.MAX_VALUE) || memory.mayRely(location.slot(), location.since())
+                || options.protection() == Protection.BLOCK;
     }
 
     public SubtableShape shape() {

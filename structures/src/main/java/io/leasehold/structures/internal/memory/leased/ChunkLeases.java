@@ -4,6 +4,7 @@ import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.HeapKind;
 import io.leasehold.lease.Lease;
+import io.leasehold.lease.OutOfBoundsException;
 import io.leasehold.lease.RemoteAddress;
 import io.leasehold.lease.RemoteHeap;
 import io.leasehold.lease.Session;
@@ -159,6 +160,10 @@ final class ChunkLeases implements AutoCloseable {
                     grants.incrementAndGet());
             replace(fresh);
             return fresh;
+        } catch (OutOfBoundsException e) {
+            // The chunk has gone back to the node, so its old lease must not vouch for cached addresses any more.
+            hold(Arrays.stream(held).filter(entry -> !entry.covers(LeasedMemory.offset(address), 1)).toArray(Held[]::new));
+            throw e;
         } finally {
             lock.unlock();
         }
