@@ -23,7 +23,7 @@ public final class EverydayReport {
 
     private static final double P99_RATIO_MAX = 2;
     private static final int PLOT_WIDTH = 1000;
-    private static final int PLOT_HEIGHT = 520;
+    private static final int PLOT_HEIGHT = 640;
 
     /// By workload and subject, in the order in which they ran.
     private final Table<String, String, List<Turn>> turns = Tables.newCustomTable(new LinkedHashMap<>(), LinkedHashMap::new);
@@ -86,7 +86,8 @@ public final class EverydayReport {
     public void plot(Path file) throws IOException {
         CategoryChart chart = new CategoryChartBuilder().width(PLOT_WIDTH).height(PLOT_HEIGHT)
                 .title("Default options on the software fabric").yAxisTitle("throughput as a multiple of Redis").build();
-        chart.getStyler().setXAxisLabelRotation(30).setLegendPosition(Styler.LegendPosition.InsideNE);
+        // XChart centres a rotated label under its bars, so only an upright one points at them.
+        chart.getStyler().setXAxisLabelRotation(90).setLegendPosition(Styler.LegendPosition.InsideNE);
         List<String> workloads = List.copyOf(turns.rowKeySet());
         for (String subject : turns.columnKeySet()) {
             chart.addSeries(subject, workloads, workloads.stream().map(workload -> ratio(workload, subject, Turn::perSecond)).toList());
