@@ -299,7 +299,7 @@ public final class Resizer {
             int bytes = splits ? 2 * shape.bytes() : shape.bytes();
             // First the memory: without it nothing is begun.
             long block = memory.allocate(HeapKind.INDEX, bytes);
-            // Writers wait from the freeze until the forwarding, so no request to the node's control thread lies between the two.
+            // Writers wait from the freeze until the forwarding, so the right to the new block is acquired before.
             try (Exclusive right = memory.exclusive(block, bytes, budget.remaining())) {
                 held.freeze(access, budget);
                 SubtableCopy copy = new SubtableCopy(shape, access, budget);
