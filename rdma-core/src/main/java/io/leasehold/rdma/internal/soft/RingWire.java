@@ -438,7 +438,10 @@ final class RingWire implements RemoteWire {
         if (nowNanos - seenTakenNanos > Math.max(SILENCE_MIN_NANOS, 2 * responseNanos)) {
             throw new IOException("has no reader: nothing was taken for " + (nowNanos - seenTakenNanos) / 1_000_000 + " ms");
         }
-        input.nap(CRAMPED_NANOS);
+        // A peer that is reading makes room within microseconds, and does not wake this thread when it has.
+        if (nowNanos - seenTakenNanos > PATIENCE_MAX_NANOS || !yielding.tryYield()) {
+            input.nap(CRAMPED_NANOS);
+        }
         handle();
     }
 
