@@ -158,7 +158,12 @@ public final class NodeHeap {
     private boolean isTight(HeapKind kind) {
         FreeRanges ranges = free(kind);
         return Math.max(ranges.longest(), memory.longestFreeBytes()) < SMALL_NODE_CHUNK_BYTES
-                && ranges.bytes() + quarantinedBytes < chunkBytes(kind) / 2;
+                && ranges.bytes() + retiredBytes(kind) < chunkBytes(kind) / 2;
+    }
+
+    private long retiredBytes(HeapKind kind) {
+        return chunks.values().stream().filter(chunk -> chunk.kind == kind && !chunk.isDraining).mapToLong(chunk -> chunk.retiredBytes)
+                .sum();
     }
 
     /// While most of the heap is free, pieces shorter than wanted are used up before it grows.

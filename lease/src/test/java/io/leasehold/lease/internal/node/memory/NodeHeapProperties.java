@@ -327,4 +327,19 @@ final class NodeHeapProperties {
             assertThat(bytes.mismatch(MemorySegment.ofArray(new byte[1 << 20]))).isEqualTo(-1);
         }
     }
+
+    @Example
+    void quarantinedDataDoesNotCountAsRoomForTheIndex() {
+        try (Arena arena = Arena.ofConfined()) {
+            int block = 4 << 10;
+            NodeMemory memory = new NodeMemory(arena.allocate((512 << 10) + 64), new Random(1));
+            NodeHeap heap = Objects.requireNonNull(NodeHeap.create(1, "heap", 64, memory));
+            Span index = Objects.requireNonNull(heap.allocate(HeapKind.INDEX, 256 << 10, 256 << 10));
+            Span data = Objects.requireNonNull(heap.allocate(HeapKind.DATA, 256 << 10, 256 << 10));
+            leaseAll(heap.spaces().getLast(), 1);
+            assertThat(heap.retire(List.of(new Range(index.offset(), 64 << 10), new Range(data.offset(), 256 << 10)))).isNull();
+
+            assertThat(heap.allocate(HeapKind.INDEX, block, 4 * block)).extracting(Span::lengthBytes).isEqualTo((long) block);
+        }
+    }
 }
