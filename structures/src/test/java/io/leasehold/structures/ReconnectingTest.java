@@ -191,6 +191,47 @@ final class ReconnectingTest {
     }
 
     @Test
+    void aRestartReachesCalledHandles_countersAndCombinedUpdates() throws Exception {
+        MemoryNode node = MemoryNode.start(NODE);
+        int port = node.address().port();
+        AtomicLong merges = new AtomicLong();
+        try (Leasehold client = Leasehold.builder().nodes("127.0.0.1:" + port).options(TCP).connect();
+                ExecutorService threads = Executors.newFixedThreadPool(4)) {
+            var map = client.map("map", Codec.INT, Codec.INT).timeout(LONG).path(AccessPath.CALLS).open();
+            var cache = client.map("cache", Codec.INT, Codec.INT).timeout(LONG).path(AccessPath.CALLS).recreateIfLost().open();
+            var queue = client.queue("queue", Codec.INT).timeout(LONG).path(AccessPath.CALLS).open();
+            var counter = client.counter("counter").timeout(LONG).open();
+            cache.put(1, 1);
+            queue.add(1);
+            counter.set(1);
+            List<Future<?>> mergers = IntStream.range(0, 4).<Future<?>>mapToObj(_ -> threads.submit(() -> {
+                while (!Thread.currentThread().isInterrupted()) {
+                    map.merge(1, 1, Integer::sum);
+                    merges.incrementAndGet();
+                }
+            })).toList();
+            try {
+                Await.until(LONG, "the key is hot", () -> merges.get() > 100);
+                node.close();
+                node = MemoryNode.start(NODE.withDevice(NODE.device().withAddress("127.0.0.1", port)));
+
+                mergers.forEach(merger -> assertThat(merger).failsWithin(LONG).withThrowableThat().havingCause()
+                        .isInstanceOfAny(NodeRestartedException.class, OutcomeUnknownException.class));
+            } finally {
+                threads.shutdownNow();
+            }
+            for (ThrowingCallable call : List.<ThrowingCallable>of(() -> map.merge(1, 1, Integer::sum), () -> map.put(2, 2), queue::poll,
+                    counter::incrementAndGet)) {
+                assertThatThrownBy(call).isInstanceOf(NodeRestartedException.class);
+            }
+            assertThat(cache.put(1, 2)).isNull();
+            assertThat(cache.get(1)).isEqualTo(2);
+        } finally {
+            node.close();
+        }
+    }
+
+    @Test
     void whileOneNodeOfAClusterIsAwayTheOthersServe_andItsKeysWaitForIt() throws Exception {
         try (MemoryNode zero = MemoryNode.start(NODE); MemoryNode one = MemoryNode.start(NODE.withNode(1));
                 Relay toZero = new Relay(zero.address().port()); Relay toOne = new Relay(one.address().port());

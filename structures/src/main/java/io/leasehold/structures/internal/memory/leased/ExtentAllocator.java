@@ -164,6 +164,9 @@ final class ExtentAllocator {
         fittedBytes = each > size && extents.getFirst().lengthBytes() == size ? size : 0;
         preferNext();
         usualBytes = extents.stream().mapToLong(Extent::lengthBytes).sum() / extents.size();
+        if (kind == HeapKind.DATA) {
+            retirements.noteTaken(extents);
+        }
         if (isLeased) {
             try {
                 return lease(extents);

@@ -7,7 +7,9 @@ import io.leasehold.lease.RemoteHeap;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
@@ -30,7 +32,7 @@ final class Retirements {
     static final int BATCH = 64;
     /// up to so many,
     static final int BATCH_MAX = 4096;
-    /// or when they have so many bytes.
+    /// or when they have so many bytes, or more if the client [takes much][#noteTaken].
     static final long BATCH_BYTES_MAX = 2 << 20;
     /// Most extents of one request.
     static final int REQUEST_MAX = RemoteHeap.RETIRED_MAX;
@@ -41,6 +43,7 @@ final class Retirements {
     /// How soon the node is asked again.
     static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+    private static final Comparator<Extent> BY_OFFSET = Comparator.comparingLong(extent -> extent.address().offset());
     private static final Logger LOG = System.getLogger(Retirements.class.getName());
 
     private final String heap;
@@ -52,6 +55,8 @@ final class Retirements {
     private List<Extent> kept = new ArrayList<>(BATCH);
     private long keptBytes;
     private int batch = BATCH;
+    private long batchBytes = BATCH_BYTES_MAX;
+    private long longestTakenBytes;
     /// Requests that are not answered.
     private int underway;
     private boolean isPaused;
@@ -89,6 +94,20 @@ final class Retirements {
             lock.unlock();
         }
         full.forEach(this::send);
+    }
+
+    /// Notes what the client has just taken from the node. A client that takes much at a time gives much back at a time, because each
+    /// batch costs the node a fixed time in cache misses. A node that is small or short of memory gives short extents, and so gets its
+    /// memory back soon.
+    void noteTaken(List<Extent> extents) {
+        LongSummaryStatistics taken = extents.stream().mapToLong(Extent::lengthBytes).summaryStatistics();
+        lock.lock();
+        try {
+            longestTakenBytes = Math.max(longestTakenBytes, taken.getMax());
+            batchBytes = Math.max(BATCH_BYTES_MAX, 2 * Math.min(taken.getSum(), longestTakenBytes));
+        } finally {
+            lock.unlock();
+        }
     }
 
     /// Starts to give back what is kept, however little it is.
@@ -133,12 +152,14 @@ final class Retirements {
     }
 
     private boolean isTime() {
-        return kept.size() >= batch || keptBytes >= BATCH_BYTES_MAX;
+        return kept.size() >= batch || keptBytes >= batchBytes;
     }
 
     /// Takes out what to ask for next, a part for each request. Under the lock.
     private List<List<Extent>> begin() {
         List<Extent> last = kept.subList(Math.max(0, kept.size() - BATCH_MAX), kept.size());
+        // In this order the node looks each chunk up once.
+        last.sort(BY_OFFSET);
         List<List<Extent>> parts = new ArrayList<>();
         for (int from = 0; from < last.size(); from += REQUEST_MAX) {
             parts.add(List.copyOf(last.subList(from, Math.min(last.size(), from + REQUEST_MAX))));

@@ -85,6 +85,28 @@ final class RetirementsTest {
     }
 
     @Test
+    void batchesGrowWithTheExtentsThatTheNodeGives() {
+        retirements.noteTaken(List.of(mebibytes(0, 8)));
+        IntStream.range(0, 16).forEach(i -> retirements.add(mebibytes(15 - i, 1)));
+        assertThat(asked).as("one batch, by offset").containsExactly(IntStream.range(0, 16).mapToObj(i -> mebibytes(i, 1)).toList());
+
+        retirements.noteTaken(List.of(extent(1)));
+        IntStream.range(0, 2).forEach(i -> retirements.add(mebibytes(i, 1)));
+        assertThat(asked).as("after the node has run short").hasSize(2);
+    }
+
+    @Test
+    void batchesStaySmallWhereAllExtentsAreShort() {
+        retirements.noteTaken(IntStream.range(0, 8).mapToObj(i -> mebibytes(i, 1)).toList());
+        IntStream.range(0, 2).forEach(i -> retirements.add(mebibytes(i, 1)));
+        assertThat(asked).hasSize(1);
+    }
+
+    private static Extent mebibytes(int first, int count) {
+        return new Extent(new RemoteAddress(0, (long) first << 20), (long) count << 20);
+    }
+
+    @Test
     void nobodyWaitsWhileTheNodeIsAsked() {
         answer = new CompletableFuture<>();
         add(0, 1000);
