@@ -412,7 +412,8 @@ public final class ControlChannel {
         }
         call.receivedNanos = call.exchangesClocks() ? clock.localNanos() : 0;
         if (reply instanceof Failed failed && failed.reason() == Reason.SESSION_ENDED) {
-            callbacks.add(onEnded);
+            // Before the caller wakes: a handle tells the end of its session from that of a lease by asking the session.
+            onEnded.run();
         }
         if (call.abandoned) {
             callbacks.add(() -> onUnwanted.accept(call.request(), reply));
