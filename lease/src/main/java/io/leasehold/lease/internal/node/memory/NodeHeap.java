@@ -35,6 +35,9 @@ public final class NodeHeap {
     private static final int CHUNKS_PER_NODE = 64;
     private static final long SMALL_NODE_CHUNK_BYTES = 256 << 10;
 
+    /// A heap leaves this last part of the node to others while twice as much is free or in quarantine within itself.
+    private static final int RESERVED_PART = 16;
+
     /// Smaller blocks fit almost anywhere, and a request for each would cost too much.
     private static final long BEST_FIT_BYTES_MIN = 1 << 10;
 
@@ -169,7 +172,13 @@ public final class NodeHeap {
     /// While most of the heap is free, pieces shorter than wanted are used up before it grows.
     private boolean isTooSmall(HeapKind kind, long min, long wanted) {
         FreeRanges ranges = free(kind);
-        return ranges.longest() < wanted && (ranges.longest() < min || ranges.bytes() < chunkBytes(kind) / 2);
+        return ranges.longest() < wanted && (ranges.longest() < min
+                || (ranges.bytes() < chunkBytes(kind) / 2 && !sparesReserve(ranges.bytes() + quarantinedBytes)));
+    }
+
+    private boolean sparesReserve(long ownBytes) {
+        long reserve = memory.bytes() / RESERVED_PART;
+        return memory.freeBytes() <= reserve && ownBytes >= 2 * reserve;
     }
 
     /// Whether [#allocate] would have the heap grow.
@@ -178,10 +187,10 @@ public final class NodeHeap {
         return isTooSmall(kind, min, wanted(min, preferredBytes));
     }
 
-    /// Whether there is no memory for `minBytes` now.
+    /// Whether there is no memory for `minBytes` now, or only the node's reserve while the heap's quarantine can provide it.
     public boolean lacks(HeapKind kind, long minBytes) {
         long min = NodeMemory.roundUp(minBytes);
-        return min > free(kind).longest() && min > memory.longestFreeBytes();
+        return min > free(kind).longest() && (min > memory.longestFreeBytes() || sparesReserve(retiredBytes(kind)));
     }
 
     /// Whether something waits for leases to end that will not be extended any more.

@@ -21,6 +21,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
@@ -340,6 +341,27 @@ final class NodeHeapProperties {
             assertThat(heap.retire(List.of(new Range(index.offset(), 64 << 10), new Range(data.offset(), 256 << 10)))).isNull();
 
             assertThat(heap.allocate(HeapKind.INDEX, block, 4 * block)).extracting(Span::lengthBytes).isEqualTo((long) block);
+        }
+    }
+
+    /// Under overwrites a fragmented heap would otherwise take the whole node, and no client could open another structure.
+    @Example
+    void aHeapWithRoomOfItsOwnLeavesTheLastOfTheNodeToOthers() {
+        try (Arena arena = Arena.ofConfined()) {
+            int block = 4 << 10;
+            int chunk = 256 << 10;
+            NodeMemory memory = new NodeMemory(arena.allocate(32L * chunk + 64), new Random(1));
+            NodeHeap heap = Objects.requireNonNull(NodeHeap.create(1, "heap", 64, memory));
+            List<Span> chunks = Stream.generate(() -> heap.allocate(HeapKind.DATA, chunk, chunk)).limit(30).toList();
+            assertThat(heap.retire(chunks.stream().map(span -> new Range(span.offset(), chunk / 4)).toList())).isNull();
+            for (int i = 0; i < chunks.size(); i++) {
+                assertThat(heap.allocate(HeapKind.DATA, block, chunk)).isNotNull();
+                leaseAll(heap.spaces().get(1 + i), 1 + i);
+                assertThat(heap.retire(List.of(new Range(chunks.get(i).offset() + chunk / 2, chunk / 4)))).isNull();
+            }
+            assertThat(memory.freeBytes()).isEqualTo(2L * chunk);
+            assertThat(heap.lacks(HeapKind.DATA, block)).as("it waits for its quarantine first").isTrue();
+            assertThat(heap.allocate(HeapKind.DATA, block, chunk)).as("if that has not helped").isNotNull();
         }
     }
 }
