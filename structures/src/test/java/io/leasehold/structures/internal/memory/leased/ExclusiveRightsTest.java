@@ -68,8 +68,9 @@ final class ExclusiveRightsTest {
                 assertThatThrownBy(() -> take(own, Duration.ZERO)).isInstanceOf(LeaseConflictException.class);
                 assertThatThrownBy(() -> take(own, Duration.ofMillis(5))).isInstanceOf(LeaseConflictException.class);
             }
-            // A holder does not wait for its release, so only its own session is sure to find the range free at once.
-            take(own, holder == own ? Duration.ZERO : PATIENCE).close();
+            // A holder does not wait for its release, and the node frees the range only in its next round. A request that had been left
+            // behind would hold the range for a whole term, which is half of PATIENCE.
+            take(own, PATIENCE.dividedBy(4)).close();
         }
     }
 
