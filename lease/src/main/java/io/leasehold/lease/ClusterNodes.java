@@ -6,6 +6,7 @@ import io.leasehold.rdma.RdmaDevice;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReferenceArray;
@@ -13,6 +14,7 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.IntPredicate;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /// The nodes of a cluster that a session is connected to, each when it is first needed, and then for good: a node that was started
@@ -29,6 +31,7 @@ final class ClusterNodes implements SessionNodes {
     private final ReentrantLock[] connecting = new ReentrantLock[LOCKS];
     private final AtomicReferenceArray<@Nullable Failure> failures = new AtomicReferenceArray<>(NODES_MAX);
     private final AtomicInteger turn;
+    private final Companions companions;
     private volatile boolean closed;
 
     /// That a node could not be connected to.
@@ -46,6 +49,7 @@ final class ClusterNodes implements SessionNodes {
         this.device = device;
         this.options = options;
         this.ids = ids;
+        companions = new Companions(device, options, ids);
         turn = new AtomicInteger(ids.get().hashCode() & 0xffff);
         for (int i = 0; i < LOCKS; i++) {
             connecting[i] = new ReentrantLock();
@@ -132,6 +136,11 @@ final class ClusterNodes implements SessionNodes {
     }
 
     @Override
+    public SessionCore any() {
+        return IntStream.range(0, NODES_MAX).mapToObj(cores::get).filter(Objects::nonNull).findFirst().orElseThrow();
+    }
+
+    @Override
     public List<Integer> order(Placement placement) {
         return order(placement, this::seemsWell);
     }
@@ -180,6 +189,11 @@ final class ClusterNodes implements SessionNodes {
     }
 
     @Override
+    public Companions companions() {
+        return companions;
+    }
+
+    @Override
     public List<Integer> numbers() {
         return cluster.members().stream().map(ClusterMember::number).toList();
     }
@@ -198,6 +212,7 @@ final class ClusterNodes implements SessionNodes {
                 core.succession().close();
             }
         }
+        companions.close();
         device.close();
     }
 }

@@ -31,6 +31,11 @@ final class ClusterSuccessor implements SessionNodes {
     }
 
     @Override
+    public SessionCore any() {
+        return origin.any();
+    }
+
+    @Override
     public List<Integer> order(Placement placement) {
         return origin.order(placement, this::seemsWell);
     }
@@ -39,6 +44,11 @@ final class ClusterSuccessor implements SessionNodes {
     public boolean seemsWell(int node) {
         SessionCore known = cores.get(node);
         return known != null ? known.state().isOpen() : origin.seemsWell(node, core -> core.succession().isConnected());
+    }
+
+    @Override
+    public Companions companions() {
+        return origin.companions();
     }
 
     @Override

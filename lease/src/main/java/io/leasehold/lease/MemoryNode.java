@@ -1,5 +1,6 @@
 package io.leasehold.lease;
 
+import io.leasehold.lease.call.CallProvider;
 import io.leasehold.lease.internal.membership.Registration;
 import io.leasehold.lease.internal.node.NodeControl;
 import io.leasehold.lease.internal.node.fabric.NodeFabric;
@@ -19,6 +20,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
 
 /// A memory node: owns memory, grants leases on it, revokes them in time, and takes no part in reading and writing.
 ///
@@ -48,24 +50,30 @@ public final class MemoryNode implements AutoCloseable {
     ///
     /// @throws io.leasehold.rdma.RdmaException if the device cannot be opened, or has less than the options ask for
     public static MemoryNode start(NodeOptions options) {
-        return start(RdmaDevice.open(options.device()), true, options);
+        return start(RdmaDevice.open(options.device()), true, options, null);
     }
 
     /// Starts a node on a device that the caller owns, and closes after the node.
     ///
     /// @throws io.leasehold.rdma.RdmaException if the device has less than the options ask for, or listens already
     public static MemoryNode start(RdmaDevice device, NodeOptions options) {
-        return start(device, false, options);
+        return start(device, false, options, null);
     }
 
-    private static MemoryNode start(RdmaDevice device, boolean owned, NodeOptions options) {
+    /// Starts the node of a [DurableNode], which tells its clients that `replication` serves replicated structures. Programs use
+    /// [DurableNode#start].
+    public static MemoryNode startDurable(NodeOptions options, CallProvider replication) {
+        return start(RdmaDevice.open(options.device()), true, options, replication);
+    }
+
+    private static MemoryNode start(RdmaDevice device, boolean owned, NodeOptions options, @Nullable CallProvider replication) {
         // The device may bring the first client before the rest of the node is made.
         CompletableFuture<NodeControl> ready = new CompletableFuture<>();
         NodeFabric.Limits limits = new NodeFabric.Limits(LeaseRegister.ROUND_MAX, ControlConnection.COMPLETIONS_MAX);
         NodeFabric fabric = NodeFabric.open(device, owned, options, limits, request -> ready.join().onRequest(request));
         try {
             SecureRandom secret = new SecureRandom();
-            NodeControl control = new NodeControl(options, newEpoch(secret), new SplittableRandom(secret.nextLong()), fabric);
+            NodeControl control = new NodeControl(options, newEpoch(secret), new SplittableRandom(secret.nextLong()), fabric, replication);
             control.start();
             ready.complete(control);
             return new MemoryNode(options, fabric, control);

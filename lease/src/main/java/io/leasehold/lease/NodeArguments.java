@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -20,9 +21,11 @@ import org.jspecify.annotations.Nullable;
 /// @param cluster the cluster's id
 /// @param node the node's number
 /// @param untilStdinCloses whether the node ends with its standard input
+/// @param data the data directory of a durable node
+/// @param members the addresses of a durable cluster's nodes, by their numbers
 /// @param given the options that the command line sets
 record NodeArguments(@Nullable Path conf, long memoryBytes, DeviceOptions device, String cluster, int node,
-        boolean untilStdinCloses, Set<String> given) {
+        boolean untilStdinCloses, @Nullable Path data, List<String> members, Set<String> given) {
     static final String USAGE = """
             Usage: node --memory SIZE [OPTION...]
 
@@ -36,6 +39,9 @@ record NodeArguments(@Nullable Path conf, long memoryBytes, DeviceOptions device
                                      the address of the line that --node, --host or --port selects
               --cluster ID           name of the cluster there (leasehold)
               --node N               number of this node in the cluster, 0 to 1023 (0)
+              --data DIR             keep replicated structures in this directory, so that they survive a restart
+              --members LIST         with --data: the addresses of a durable cluster's nodes, by number from 0, as
+                                     db1:7471,db2:7471,db3:7471. The node listens at its own, unless --host or --port is given
               --until-stdin-closes   end when the standard input does
             """;
 
@@ -53,6 +59,8 @@ record NodeArguments(@Nullable Path conf, long memoryBytes, DeviceOptions device
         String cluster = "leasehold";
         int node = 0;
         boolean untilStdinCloses = false;
+        Path data = null;
+        List<String> members = List.of();
         Set<String> given = new HashSet<>();
         Iterator<String> rest = arguments.iterator();
         while (rest.hasNext()) {
@@ -66,6 +74,8 @@ record NodeArguments(@Nullable Path conf, long memoryBytes, DeviceOptions device
                 case "--port" -> port = number(option, value(option, rest), 65_535);
                 case "--cluster" -> cluster = value(option, rest);
                 case "--node" -> node = number(option, value(option, rest), 1023);
+                case "--data" -> data = Path.of(value(option, rest));
+                case "--members" -> members = members(value(option, rest));
                 case "--until-stdin-closes" -> untilStdinCloses = true;
                 default -> throw new IllegalArgumentException("unknown argument '" + option + "'");
             }
@@ -77,7 +87,29 @@ record NodeArguments(@Nullable Path conf, long memoryBytes, DeviceOptions device
             address = address.withPort(port);
         }
         return new NodeArguments(conf, memoryBytes, device.withAddress(address.host(), address.port().orElse(0)), cluster, node,
-                untilStdinCloses, Set.copyOf(given));
+                untilStdinCloses, data, members, Set.copyOf(given)).amongMembers();
+    }
+
+    private static List<String> members(String list) {
+        return Cluster.parse(list).members().stream()
+                .map(member -> new HostPort(member.address().host(), OptionalInt.of(member.address().port())).toString()).toList();
+    }
+
+    /// These arguments with the node's own address from `--members`, as far as the command line does not set one.
+    private NodeArguments amongMembers() {
+        if (members.isEmpty()) {
+            return this;
+        }
+        if (data == null) {
+            throw new IllegalArgumentException("--members needs --data, the directory in which the node keeps its replicas");
+        }
+        if (!given.contains("--node") || node >= members.size()) {
+            throw new IllegalArgumentException("--members needs --node, this node's position in the list: 0 to " + (members.size() - 1));
+        }
+        HostPort own = HostPort.parse(members.get(node));
+        DeviceOptions listening = device.withAddress(given.contains("--host") ? device.host() : own.host(),
+                device.port() != 0 ? device.port() : own.port().orElseThrow());
+        return new NodeArguments(conf, memoryBytes, listening, cluster, node, untilStdinCloses, data, members, given);
     }
 
     /// These arguments with the number, address and provider of the one listed node that they select.
@@ -92,7 +124,8 @@ record NodeArguments(@Nullable Path conf, long memoryBytes, DeviceOptions device
         EndpointAddress listed = nodes.get(selected[0]);
         DeviceOptions chosen = given.contains("--device") ? device : device(conf + ":", listed.provider());
         String host = given.contains("--host") ? device.host() : listed.host();
-        return new NodeArguments(conf, memoryBytes, chosen.withAddress(host, listed.port()), cluster, selected[0], untilStdinCloses, given);
+        return new NodeArguments(conf, memoryBytes, chosen.withAddress(host, listed.port()), cluster, selected[0], untilStdinCloses, data,
+                members, given);
     }
 
     private boolean selects(int number, EndpointAddress listed) {

@@ -9,8 +9,10 @@ import java.io.InputStream;
 import java.io.PrintStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CountDownLatch;
@@ -79,8 +81,9 @@ final class NodeMain {
             run(parsed, memcached, start, in, out, asked);
             return 0;
         } catch (CompletionException e) {
-            err.println("leasehold node: the node has failed: " + e.getCause());
-        } catch (RdmaException | RendezvousException | UncheckedIOException | IllegalArgumentException e) {
+            err.println("leasehold node: the node has failed: "
+                    + (e.getCause() instanceof UncheckedIOException explained ? explained.getMessage() : e.getCause()));
+        } catch (RdmaException | RendezvousException | UncheckedIOException | IllegalArgumentException | IllegalStateException e) {
             err.println("leasehold node: " + e.getMessage());
         } catch (OutOfMemoryError e) {
             err.println("leasehold node: " + parsed.memoryText() + " of memory cannot be had: " + e.getMessage()
@@ -92,20 +95,29 @@ final class NodeMain {
 
     private static void run(NodeArguments arguments, @Nullable MemcachedConf memcached, Function<NodeOptions, MemoryNode> start,
             InputStream in, PrintStream out, CountDownLatch asked) {
+        Path data = arguments.data();
         // First, so that a node does not come up where nobody would find it.
         try (Rendezvous rendezvous = memcached == null ? null : Rendezvous.memcached(memcached, arguments.cluster(), RENDEZVOUS_TIMEOUT);
-                MemoryNode node = start.apply(arguments.options());
-                Membership _ = rendezvous == null ? null : node.join(rendezvous, Membership.PERIOD)) {
+                DurableNode durable = data == null ? null : DurableNode.start(arguments.options(), data, arguments.members());
+                MemoryNode unlessDurable = durable == null ? start.apply(arguments.options()) : null) {
+            MemoryNode node = durable != null ? durable.node() : Objects.requireNonNull(unlessDurable);
+            serve(arguments, node, durable != null ? durable.whenEnded() : node.whenEnded(), rendezvous, in, out, asked);
+        }
+    }
+
+    private static void serve(NodeArguments arguments, MemoryNode node, CompletableFuture<Void> ended, @Nullable Rendezvous rendezvous,
+            InputStream in, PrintStream out, CountDownLatch asked) {
+        try (Membership _ = rendezvous == null ? null : node.join(rendezvous, Membership.PERIOD)) {
             String name = "node/" + arguments.node();
             if (rendezvous != null) {
                 rendezvous.publish(name, node.address().toString().getBytes(StandardCharsets.UTF_8));
             }
-            out.println("leasehold node " + arguments.node() + " at " + node.address() + ", " + arguments.memoryText());
+            out.println("leasehold node " + arguments.node() + " at " + node.address() + ", " + arguments.memoryText()
+                    + (arguments.data() == null ? "" : ", data in " + arguments.data()));
             out.flush();
             if (arguments.untilStdinCloses()) {
                 Thread.ofPlatform().daemon().name("leasehold-node-stdin").start(() -> drain(in, asked));
             }
-            CompletableFuture<Void> ended = node.whenEnded();
             ended.whenComplete((_, _) -> asked.countDown());
             awaitUninterrupted(asked);
             if (rendezvous != null) {

@@ -22,6 +22,11 @@ record OneNode(SessionCore core, boolean owned) implements SessionNodes {
     }
 
     @Override
+    public SessionCore any() {
+        return core;
+    }
+
+    @Override
     public List<Integer> order(Placement placement) {
         return List.of(placement instanceof Placement.On(int node) ? at(node).node() : core.node());
     }
@@ -29,6 +34,11 @@ record OneNode(SessionCore core, boolean owned) implements SessionNodes {
     @Override
     public boolean seemsWell(int node) {
         return core.state().isOpen();
+    }
+
+    @Override
+    public Companions companions() {
+        return core.succession().companions();
     }
 
     @Override

@@ -161,6 +161,21 @@ public final class Session implements AutoCloseable {
         return nodes.only("offersUpkeep").offersUpkeep();
     }
 
+    /// Whether the node is a [DurableNode], and so may hold replicated structures. In a cluster, a node that the session is connected to
+    /// answers for all. This does not ask the node.
+    public boolean isDurable() {
+        return nodes.any().isDurable();
+    }
+
+    /// Returns an open session at another node, with this one's device and options. All callers share it, it closes with the session that
+    /// the program connected, and closing it does nothing. It has no successor: when it has ended, this connects another.
+    ///
+    /// @throws NodeUnavailableException if the node cannot be reached within [SessionOptions#connectTimeout()]
+    /// @throws IllegalStateException if the program has closed the session
+    public Session companion(String address) {
+        return new Session(nodes.companions().at(address), false);
+    }
+
     /// Connects to a node whose address is given as text, as `10.0.0.1:7471` or `soft:10.0.0.1:7471`.
     public static Session connect(String node, SessionOptions options) {
         return connect(EndpointAddress.parse(node, options.device().provider()), options);

@@ -388,6 +388,10 @@ final class SessionCore {
         return connector.isOffered(Feature.UPKEEP);
     }
 
+    boolean isDurable() {
+        return connector.isOffered(Feature.REPLICATION);
+    }
+
     Succession succession() {
         return succession;
     }

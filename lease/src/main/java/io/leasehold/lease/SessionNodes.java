@@ -15,6 +15,9 @@ sealed interface SessionNodes extends AutoCloseable permits OneNode, ClusterNode
     /// @throws IllegalStateException if there may be several, naming `operation`
     SessionCore only(String operation);
 
+    /// The first session at any one node; it may have ended.
+    SessionCore any();
+
     /// The nodes to try one after the other for new memory.
     List<Integer> order(Placement placement);
 
@@ -26,6 +29,9 @@ sealed interface SessionNodes extends AutoCloseable permits OneNode, ClusterNode
 
     /// The same nodes, each with a session that is open; see [Session#successor].
     SessionNodes successor(long timeoutNanos);
+
+    /// The sessions at further nodes, which close with the program's session.
+    Companions companions();
 
     @Override
     void close();

@@ -26,6 +26,7 @@ final class Succession {
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition changed = lock.newCondition();
     private final SessionCore first;
+    private final Companions companions;
     // Changed under the lock.
     private volatile SessionCore latest;
     private boolean isConnecting;
@@ -42,12 +43,17 @@ final class Succession {
         this.address = address;
         this.options = options;
         this.ids = ids;
+        companions = new Companions(device, options, ids);
         first = SessionCore.connect(this, device, ownsDevice, address.get(), options, ids.get());
         latest = first;
     }
 
     SessionCore first() {
         return first;
+    }
+
+    Companions companions() {
+        return companions;
     }
 
     void forbidSuccessors() {
@@ -207,6 +213,7 @@ final class Succession {
         } finally {
             lock.unlock();
         }
+        companions.close();
         latest.close();
         first.close();
     }

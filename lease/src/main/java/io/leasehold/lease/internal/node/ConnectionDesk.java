@@ -108,7 +108,7 @@ final class ConnectionDesk {
             return;
         }
         try {
-            request.accept(connection.queuePair(), Feature.encodeAll());
+            request.accept(connection.queuePair(), Feature.encode(calls.isDurable()));
         } catch (RdmaException e) {
             LOG.log(Level.DEBUG, "a client gave up while its control queue pair was connected", e);
             loop.tell(() -> drop(connection));

@@ -4,6 +4,7 @@ import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.NodeCounts;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.NodeReport;
+import io.leasehold.lease.call.CallProvider;
 import io.leasehold.lease.internal.node.call.CallTargets;
 import io.leasehold.lease.internal.node.call.NodeCalls;
 import io.leasehold.lease.internal.node.fabric.Closer;
@@ -59,7 +60,7 @@ public final class NodeControl implements ControlLoop.Turns {
 
     /// @param epoch a number that no other run of this node has; not 0
     /// @param chance unknown to clients
-    public NodeControl(NodeOptions options, long epoch, RandomGenerator chance, NodeFabric fabric) {
+    public NodeControl(NodeOptions options, long epoch, RandomGenerator chance, NodeFabric fabric, @Nullable CallProvider replication) {
         this.epoch = epoch;
         this.fabric = fabric;
         clock = options.clock();
@@ -70,7 +71,7 @@ public final class NodeControl implements ControlLoop.Turns {
                 this::evict, this::letExpire);
         Leftovers leftovers = new Leftovers(wheel, clock);
         commit = new LeaseCommit(options, leases, fabric, leftovers, memory::leaseEnded);
-        NodeCalls calls = new NodeCalls(options, fabric, memory::permitCalls, this::tell, closer);
+        NodeCalls calls = new NodeCalls(options, fabric, replication, memory::permitCalls, this::tell, closer);
         sessions = new SessionTable(options, epoch, fabric, wheel, leases, commit, memory, calls, leftovers, closer, this::tell);
         loop = new ControlLoop("leasehold-node-" + options.node(), clock, this);
         reports = new NodeReports(options, epoch, fabric.backing(), sessions, leases, memory);

@@ -14,7 +14,9 @@ public enum Feature {
     /// The node tracks the writers of each heap, and lets a client sweep and compact it.
     UPKEEP(1),
     /// The node accepts a call queue pair, which speaks the protocol of [CallCodec].
-    CALLS(2);
+    CALLS(2),
+    /// The node is durable, and serves the calls of replicated structures.
+    REPLICATION(3);
 
     private final int bit;
 
@@ -22,11 +24,16 @@ public enum Feature {
         this.bit = bit;
     }
 
-    /// The private data that offers every feature.
+    /// The private data that offers every feature of a volatile node.
     public static byte[] encodeAll() {
+        return encode(false);
+    }
+
+    /// The private data of a node.
+    public static byte[] encode(boolean isDurable) {
         BitSet bits = new BitSet();
         for (Feature feature : values()) {
-            bits.set(feature.bit);
+            bits.set(feature.bit, isDurable || feature != REPLICATION);
         }
         return bits.toByteArray();
     }

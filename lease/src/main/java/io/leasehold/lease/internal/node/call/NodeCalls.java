@@ -5,6 +5,7 @@ import com.google.common.collect.LinkedListMultimap;
 import com.google.common.collect.ListMultimap;
 import com.google.common.primitives.Ints;
 import io.leasehold.lease.NodeOptions;
+import io.leasehold.lease.call.CallProvider;
 import io.leasehold.lease.internal.call.CallConnection;
 import io.leasehold.lease.internal.node.fabric.Closer;
 import io.leasehold.lease.internal.node.fabric.NodeFabric;
@@ -40,11 +41,16 @@ public final class NodeCalls {
     private final Delegations delegations;
     private final Duration permitTerm;
     private final LongSupplier clock;
-    private final Providers providers = new Providers();
+    private final Providers providers;
+    private final boolean isDurable;
     private final Semaphore bufferBytes = new Semaphore(Ints.saturatedCast(Runtime.getRuntime().maxMemory() / HEAP_PART));
     private final ListMultimap<NodeSession, CallServer> servers = LinkedListMultimap.create();
 
-    public NodeCalls(NodeOptions options, NodeFabric fabric, Authority authority, Executor controlThread, Closer closer) {
+    /// @param replication the provider of a durable node
+    public NodeCalls(NodeOptions options, NodeFabric fabric, @Nullable CallProvider replication, Authority authority,
+            Executor controlThread, Closer closer) {
+        providers = new Providers(replication);
+        isDurable = replication != null;
         this.fabric = fabric;
         delegations = new Delegations(fabric, options.clock());
         this.authority = authority;
@@ -52,6 +58,10 @@ public final class NodeCalls {
         this.closer = closer;
         permitTerm = Comparators.min(PERMIT_TERM, options.maxTerm());
         clock = options.clock();
+    }
+
+    public boolean isDurable() {
+        return isDurable;
     }
 
     public Delegations delegations() {

@@ -6,6 +6,7 @@ import java.lang.System.Logger.Level;
 import java.util.Map;
 import java.util.ServiceLoader;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /// The call providers of one node, by name. Thread-safe.
 final class Providers {
@@ -13,10 +14,13 @@ final class Providers {
 
     private final Map<String, CallProvider> byName = new TreeMap<>();
 
-    /// Instantiates all providers.
+    /// Instantiates all providers, and adds `given`.
     ///
     /// @throws IllegalArgumentException if a name is invalid or taken twice
-    Providers() {
+    Providers(@Nullable CallProvider given) {
+        if (given != null) {
+            byName.put(given.name(), given);
+        }
         for (CallProvider provider : ServiceLoader.load(CallProvider.class, CallProvider.class.getClassLoader())) {
             CallCodec.checkProviderName(provider.name());
             CallProvider rival = byName.put(provider.name(), provider);

@@ -1,0 +1,40 @@
+package io.leasehold.lease;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.ServiceLoader;
+import java.util.concurrent.CompletableFuture;
+
+/// A memory node that keeps replicated structures in a data directory, alone or as a member of a cluster. Its other memory is as volatile
+/// as that of any node. It needs the module `leasehold-replication` on the class path. Thread-safe.
+public interface DurableNode extends AutoCloseable {
+    /// Starts a node on the directory `data`, which it creates if there is none. A member with an empty directory joins in the background,
+    /// once it reaches the others.
+    ///
+    /// @param members the addresses of the cluster's nodes by their numbers, this one's included; empty for a single node
+    /// @throws java.io.UncheckedIOException if the directory is in use, damaged, or of another node or cluster; the message says which
+    /// @throws IllegalArgumentException if `members` has no address for this node, or the options allow unprotected access
+    /// @throws IllegalStateException if the module is missing
+    static DurableNode start(NodeOptions options, Path data, List<String> members) {
+        return ServiceLoader.load(Factory.class, DurableNode.class.getClassLoader()).findFirst()
+                .orElseThrow(() -> new IllegalStateException("a durable node needs io.leasehold:leasehold-replication on the class path"))
+                .start(options, data, List.copyOf(members));
+    }
+
+    /// The node that clients connect to. It closes with this.
+    MemoryNode node();
+
+    /// Completes when the node serves nobody any more: normally after [#close], and exceptionally if its disk has failed or it cannot be a
+    /// member of its cluster.
+    CompletableFuture<Void> whenEnded();
+
+    /// Hands over the groups that the node leads, and stops. Closing twice is harmless.
+    @Override
+    void close();
+
+    /// What the module `leasehold-replication` provides to [ServiceLoader].
+    interface Factory {
+        /// See [DurableNode#start].
+        DurableNode start(NodeOptions options, Path data, List<String> members);
+    }
+}
