@@ -44,8 +44,8 @@ final class ArchitectureTest {
     private static final Map<String, List<String>> LAYERS = Map.of(
             "lease", List.of("time", "protocol", "call", "membership", "node.memory", "node.fabric", "node.grant", "node.call", "node",
                     "client.control", "client.data", "client.call"),
-            "structures", List.of("memory", "value", "async", "events", "memory.leased", "handle", "map.layout", "map.state", "map.resize",
-                    "map", "queue.layout", "queue", "counter", "provider"));
+            "structures", List.of("memory", "value", "async", "events", "memory.leased", "handle", "replicated.protocol", "replicated",
+                    "map.layout", "map.state", "map.resize", "map", "queue.layout", "queue", "bytes", "counter", "provider"));
 
     private static final JavaClasses CLASSES =
             new ClassFileImporter().withImportOption(new ImportOption.DoNotIncludeTests())

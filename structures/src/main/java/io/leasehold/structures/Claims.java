@@ -1,21 +1,17 @@
 package io.leasehold.structures;
 
-import io.leasehold.structures.internal.handle.Calls;
-import io.leasehold.structures.internal.handle.Handle;
-import io.leasehold.structures.internal.queue.QueueEngine;
+import io.leasehold.structures.internal.queue.QueueStore;
 import io.leasehold.structures.internal.queue.Taken;
 import java.util.ArrayList;
 import java.util.List;
 
 /// Elements that one call has taken or claimed, and the queue that they came from. Not thread-safe.
 final class Claims<E> {
-    private final Calls<QueueEngine<E>> calls;
+    private final QueueStore.Taker<E> taker;
     private final List<Taken<E>> taken = new ArrayList<>();
-    private Handle<QueueEngine<E>> source;
 
-    Claims(Calls<QueueEngine<E>> calls) {
-        this.calls = calls;
-        source = calls.handle();
+    Claims(QueueStore<E> store) {
+        taker = store.taker();
     }
 
     /// Adds up to `most` elements, also if it throws.
@@ -25,11 +21,7 @@ final class Claims<E> {
     boolean take(int most, boolean waits) {
         List<Taken<E>> more = new ArrayList<>();
         try {
-            // Once it has elements, it must not move on to a re-created queue.
-            return (taken.isEmpty() ? calls : source).onHandle(handle -> {
-                source = handle;
-                return handle.call(waits, queue -> queue.take(most, more));
-            });
+            return taker.take(most, waits, more);
         } finally {
             taken.addAll(more);
         }
@@ -40,12 +32,12 @@ final class Claims<E> {
     }
 
     Delivery<E> delivery(Taken<E> element) {
-        return new Delivery<>(element.get(), element.inQueue(), source);
+        return new Delivery<>(element.get(), taker.claimOn(element));
     }
 
     void acknowledge(List<Taken<E>> some) {
         if (!some.isEmpty()) {
-            source.run(queue -> queue.scan().takeAll(some.stream().map(Taken::inQueue).toList()));
+            taker.acknowledge(some);
         }
     }
 

@@ -9,6 +9,7 @@ public final class CounterBuilder {
     private final String name;
     private Duration timeout = MapOptions.defaults().timeout();
     private boolean recreates;
+    private Replication replication = Replication.UNSPECIFIED;
 
     CounterBuilder(Leasehold client, String name) {
         this.client = client;
@@ -32,10 +33,28 @@ public final class CounterBuilder {
         return this;
     }
 
+    /// See [MapBuilder#replicas].
+    public CounterBuilder replicas(int count) {
+        replication = replication.withReplicas(count);
+        return this;
+    }
+
+    /// See [MapBuilder#replicasOn].
+    public CounterBuilder replicasOn(int... nodes) {
+        replication = replication.on(nodes);
+        return this;
+    }
+
+    /// See [MapBuilder#readsThroughLog].
+    public CounterBuilder readsThroughLog() {
+        replication = replication.throughLog();
+        return this;
+    }
+
     /// Opens the counter, and creates it with the value 0 if there is none. The client closes the handle unless the caller does so first.
     ///
     /// @throws IllegalArgumentException if the name is that of a map or a queue
     public RemoteAtomicLong open() {
-        return client.own(RemoteAtomicLong.open(client.session(), name, timeout, recreates));
+        return client.own(RemoteAtomicLong.open(client.session(), name, timeout, recreates, replication));
     }
 }

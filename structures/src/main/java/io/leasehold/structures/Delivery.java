@@ -1,10 +1,8 @@
 package io.leasehold.structures;
 
-import io.leasehold.structures.internal.handle.Handle;
-import io.leasehold.structures.internal.queue.QueueEngine;
-import io.leasehold.structures.internal.queue.layout.ElementPlace;
-import io.leasehold.structures.internal.queue.layout.QueueSlot;
+import io.leasehold.structures.internal.queue.QueueStore;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
 
 /// An element that was received from a queue with [DeliveryMode#ACKNOWLEDGED] and is still in it, out of sight of other
 /// consumers.
@@ -16,15 +14,13 @@ import java.util.concurrent.locks.ReentrantLock;
 /// @param <E> the elements
 public final class Delivery<E> {
     private final E value;
-    private final Handle<QueueEngine<E>> queue;
+    private final QueueStore.Claim claim;
     private final ReentrantLock lock = new ReentrantLock();
-    private ElementPlace place;
     private boolean isOver;
 
-    Delivery(E value, ElementPlace place, Handle<QueueEngine<E>> queue) {
+    Delivery(E value, QueueStore.Claim claim) {
         this.value = value;
-        this.place = place;
-        this.queue = queue;
+        this.claim = claim;
     }
 
     /// The element.
@@ -38,14 +34,14 @@ public final class Delivery<E> {
     /// @throws io.leasehold.lease.OutcomeUnknownException if the connection broke and it cannot be known: unless it was,
     ///     the element comes back
     public boolean acknowledge() {
-        return settle(QueueSlot.TAKEN);
+        return settle(claim::acknowledge);
     }
 
     /// Gives the element back, for any consumer to receive at once. It has lost its place in the order.
     ///
     /// @return whether it was still this consumer's
     public boolean release() {
-        return settle(QueueSlot.RELEASED);
+        return settle(claim::release);
     }
 
     /// Keeps the element for another visibility, from the beginning of this call.
@@ -54,34 +50,25 @@ public final class Delivery<E> {
     public boolean renew() {
         lock.lock();
         try {
-            long claim = QueueSlot.hold(QueueSlot.CLAIMED, 1, queue.engine().nextTag());
-            if (isOver || !change(claim)) {
-                isOver = true;
-                return false;
-            }
-            place = place.heldBy(claim);
-            return true;
+            isOver = isOver || !claim.renew();
+            return !isOver;
         } finally {
             lock.unlock();
         }
     }
 
-    private boolean settle(int state) {
+    private boolean settle(BooleanSupplier change) {
         lock.lock();
         try {
             if (isOver) {
                 return false;
             }
-            boolean isMine = change(QueueSlot.hold(state, 1, queue.engine().nextTag()));
+            boolean isMine = change.getAsBoolean();
             isOver = true;
             return isMine;
         } finally {
             lock.unlock();
         }
-    }
-
-    private boolean change(long hold) {
-        return queue.call(engine -> engine.scan().change(place, hold));
     }
 
     @Override

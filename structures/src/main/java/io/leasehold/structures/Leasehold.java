@@ -3,11 +3,16 @@ package io.leasehold.structures;
 import com.google.common.base.CharMatcher;
 import com.google.common.collect.MapMaker;
 import io.leasehold.lease.Cluster;
+import io.leasehold.lease.DurableNode;
 import io.leasehold.lease.MemoryNode;
+import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
+import io.leasehold.structures.internal.replicated.protocol.Spec;
+import java.nio.file.Path;
 import java.util.Collections;
+import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -34,6 +39,7 @@ public final class Leasehold implements AutoCloseable {
     private final Set<RemoteHashMap<?, ?>> maps = Collections.newSetFromMap(new MapMaker().weakKeys().makeMap());
     private final Set<RemoteQueue<?>> queues = Collections.newSetFromMap(new MapMaker().weakKeys().makeMap());
     private final Set<RemoteAtomicLong> counters = Collections.newSetFromMap(new MapMaker().weakKeys().makeMap());
+    private final Set<ReplicatedMemory> memories = Collections.newSetFromMap(new MapMaker().weakKeys().makeMap());
     private final AtomicBoolean isClosed = new AtomicBoolean();
 
     private Leasehold(Session session, Runnable closeRest) {
@@ -56,6 +62,15 @@ public final class Leasehold implements AutoCloseable {
     /// Starts a node of 256 MiB in this process, which ends with the client.
     public static Leasehold embedded() {
         return builder().embedded(NodeOptions.ofMemory(EMBEDDED_BYTES)).connect();
+    }
+
+    /// Starts a durable node of 256 MiB in this process, which ends with the client. Structures with `replicas(1)` are there again when
+    /// a node starts on the same directory.
+    ///
+    /// @throws java.io.UncheckedIOException if the directory is in use or damaged
+    /// @throws IllegalStateException if `leasehold-replication` is not on the class path
+    public static Leasehold embedded(Path data) {
+        return builder().embedded(NodeOptions.ofMemory(EMBEDDED_BYTES), data).connect();
     }
 
     /// Returns a client on a session that the caller owns. Closing the client closes only its handles.
@@ -81,6 +96,27 @@ public final class Leasehold implements AutoCloseable {
     /// Begins to open the [RemoteAtomicLong] `name`.
     public CounterBuilder counter(String name) {
         return new CounterBuilder(this, name);
+    }
+
+    /// Begins to open the [ReplicatedMemory] `name`. Unreplicated named memory is opened by [Session#openOrCreate(String, long)].
+    public MemoryBuilder memory(String name, long lengthBytes) {
+        return new MemoryBuilder(this, name, lengthBytes);
+    }
+
+    /// The members of the durable cluster.
+    ///
+    /// @throws IllegalArgumentException if the client's nodes are not durable
+    public Members members() {
+        return new Members(session);
+    }
+
+    /// Destroys the [ReplicatedMemory] `name`.
+    ///
+    /// @throws NoSuchNameException if there is none
+    public void destroyMemory(String name) {
+        if (!Replication.destroy(session, Spec.Kind.MEMORY, name)) {
+            throw NoSuchNameException.of("there is no replicated memory '" + name + "'", null);
+        }
     }
 
     /// See [RemoteHashMap#destroy].
@@ -118,6 +154,11 @@ public final class Leasehold implements AutoCloseable {
         return counter;
     }
 
+    ReplicatedMemory own(ReplicatedMemory memory) {
+        memories.add(memory);
+        return memory;
+    }
+
     /// Closes the handles that are still open, the session, and an embedded node. Closing twice is harmless.
     @Override
     public void close() {
@@ -126,6 +167,7 @@ public final class Leasehold implements AutoCloseable {
                 queues.forEach(RemoteQueue::close);
                 maps.forEach(RemoteHashMap::close);
                 counters.forEach(RemoteAtomicLong::close);
+                memories.forEach(ReplicatedMemory::close);
             } finally {
                 if (ownsSession) {
                     session.close();
@@ -171,14 +213,29 @@ public final class Leasehold implements AutoCloseable {
             Objects.requireNonNull(nodeOptions, "nodeOptions");
             target = builder -> {
                 MemoryNode node = MemoryNode.start(nodeOptions);
-                try {
-                    return builder.watched(new Leasehold(Session.connect(node.address(), builder.options), node::close), null);
-                } catch (RuntimeException e) {
-                    node.close();
-                    throw e;
-                }
+                return builder.owning(node, node::close);
             };
             return this;
+        }
+
+        /// Starts a durable node in this process, which ends with the client; see [Leasehold#embedded(Path)].
+        public Builder embedded(NodeOptions nodeOptions, Path data) {
+            Objects.requireNonNull(nodeOptions, "nodeOptions");
+            Objects.requireNonNull(data, "data");
+            target = builder -> {
+                DurableNode durable = DurableNode.start(nodeOptions, data, List.of());
+                return builder.owning(durable.node(), durable::close);
+            };
+            return this;
+        }
+
+        private Leasehold owning(MemoryNode node, Runnable closeNode) {
+            try {
+                return watched(new Leasehold(Session.connect(node.address(), options), closeNode), null);
+            } catch (RuntimeException e) {
+                closeNode.run();
+                throw e;
+            }
         }
 
         /// Replaces all options of the session, including a principal that was set before.

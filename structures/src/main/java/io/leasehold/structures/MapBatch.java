@@ -1,15 +1,12 @@
 package io.leasehold.structures;
 
 import io.leasehold.lease.LeaseException;
-import io.leasehold.structures.internal.handle.Calls;
 import io.leasehold.structures.internal.map.Change;
 import io.leasehold.structures.internal.map.MapDriver;
-import io.leasehold.structures.internal.map.MapEngine;
+import io.leasehold.structures.internal.map.MapStore;
 import io.leasehold.structures.internal.value.Stored;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /// Operations on single keys of a [RemoteHashMap], reads and writes mixed, that are carried out together: 64 of them cost about as many
@@ -33,19 +30,17 @@ public final class MapBatch<K, V> {
     /// A load leaves its attachment after so many keys, so that a sweep need not wait for all of it.
     private static final int LOAD_KEYS = 16 * MapDriver.BATCH_KEYS;
 
-    private final Calls<MapEngine<K, V>> calls;
+    private final MapStore<K, V> store;
+    private final MapStore.Changes<K, V> group = new MapStore.Changes<>();
     private final Codec<V> codec;
     private final long lifeNanos;
     /// Those that are added, and behind them changes that wait for their next use.
-    private final List<K> keys = new ArrayList<>();
-    private final List<Change<V>> changes = new ArrayList<>();
+    private final List<K> keys = group.keys;
+    private final List<Change<V>> changes = group.changes;
     private boolean wasExecuted;
-    // What `executeGroup` works on. A lambda that captured them would allocate.
-    private String operation = "";
-    private int from;
 
-    MapBatch(Calls<MapEngine<K, V>> calls, Codec<V> codec, long lifeNanos) {
-        this.calls = calls;
+    MapBatch(MapStore<K, V> store, Codec<V> codec, long lifeNanos) {
+        this.store = store;
         this.codec = codec;
         this.lifeNanos = lifeNanos;
     }
@@ -124,42 +119,29 @@ public final class MapBatch<K, V> {
 
     /// @param name for messages
     void execute(String name) {
-        execute(name, MapDriver.BATCH_KEYS, (map, batch) -> batch.executeGroup(map.driver()));
+        execute(name, false);
     }
 
     /// As [#execute()], but no operation waits for a split while others can go on. After a failure any of them may be left undone.
     void load(String name) {
-        if (keys.size() <= MapDriver.BATCH_KEYS) {
-            execute(name);
-        } else {
-            execute(name, LOAD_KEYS, (map, batch) -> batch.loadGroup(map.driver()));
-        }
+        execute(name, keys.size() > MapDriver.BATCH_KEYS);
     }
 
-    private void execute(String name, int groupKeys, BiFunction<MapEngine<K, V>, MapBatch<K, V>, MapBatch<K, V>> step) {
+    private void execute(String name, boolean isLoad) {
         if (wasExecuted) {
             throw new IllegalStateException("the batch was executed already: clear it first");
         }
         wasExecuted = true;
         try {
-            operation = name;
-            for (from = 0; from < keys.size(); from += groupKeys) {
-                calls.call(this, step);
+            group.operation = name;
+            group.isLoad = isLoad;
+            for (group.from = 0; group.from < keys.size(); group.from = group.to) {
+                group.to = Math.min(keys.size(), group.from + (isLoad ? LOAD_KEYS : MapDriver.BATCH_KEYS));
+                store.run(group);
             }
         } catch (LeaseException e) {
             throw changes.stream().anyMatch(Change::hasChanged) ? e.afterPartialEffect() : e;
         }
-    }
-
-    private MapBatch<K, V> executeGroup(MapDriver<K, V> driver) {
-        driver.runBatch(operation, keys, changes, from, Math.min(keys.size(), from + MapDriver.BATCH_KEYS));
-        return this;
-    }
-
-    private MapBatch<K, V> loadGroup(MapDriver<K, V> driver) {
-        int end = Math.min(keys.size(), from + LOAD_KEYS);
-        driver.load(operation, keys.subList(from, end), changes.subList(from, end));
-        return this;
     }
 
     /// What the operation at `position` returned, or the value that it found, `null` if there was none; nothing of [#set] and

@@ -17,6 +17,7 @@ public final class MapBuilder<K, V> {
     private AccessPath path = AccessPath.AUTOMATIC;
     private long expectedSize;
     private boolean recreates;
+    private Replication replication = Replication.UNSPECIFIED;
 
     MapBuilder(Leasehold client, String name, Codec<K> keys, Codec<V> values) {
         this.client = client;
@@ -67,10 +68,39 @@ public final class MapBuilder<K, V> {
         return this;
     }
 
+    /// Keeps a new structure on `count` durable nodes. It is available while most of them run, and 1 makes it durable without copies.
+    /// `open` throws [IllegalArgumentException] if there are fewer durable nodes, or if the structure exists with another count or without
+    /// replicas. A builder that is told no count opens a replicated structure as it is.
+    public MapBuilder<K, V> replicas(int count) {
+        replication = replication.withReplicas(count);
+        return this;
+    }
+
+    /// As [#replicas], on the nodes with these numbers; the first leads when it can. A structure that exists stays where it is.
+    public MapBuilder<K, V> replicasOn(int... nodes) {
+        replication = replication.on(nodes);
+        return this;
+    }
+
+    /// Spreads the keys of a new replicated map over up to 64 groups, so that it can outgrow one node and its writes have several leaders.
+    /// A map that exists stays as it is.
+    public MapBuilder<K, V> partitions(int count) {
+        replication = replication.withPartitions(count);
+        return this;
+    }
+
+    /// Has the handle of a replicated structure read through the log. That is as slow as a write, but stays linearizable if a host is
+    /// suspended or its clock runs more than 1 % fast or slow.
+    public MapBuilder<K, V> readsThroughLog() {
+        replication = replication.throughLog();
+        return this;
+    }
+
     /// Opens the map, and creates it if there is none. The client closes the handle unless the caller does so first.
     ///
     /// @throws IllegalArgumentException if the map exists with other codecs
     public RemoteHashMap<K, V> open() {
-        return client.own(RemoteHashMap.open(client.session(), name, keys, values, options, path, expectedSize, recreates));
+        return client.own(RemoteHashMap.open(client.session(), name, keys, values, options, path, expectedSize, recreates,
+                replication));
     }
 }

@@ -16,6 +16,7 @@ public final class QueueBuilder<E> {
     private AccessPath path = AccessPath.AUTOMATIC;
     private boolean isStrict;
     private boolean recreates;
+    private Replication replication = Replication.UNSPECIFIED;
 
     QueueBuilder(Leasehold client, String name, Codec<E> codec) {
         this.client = client;
@@ -59,10 +60,23 @@ public final class QueueBuilder<E> {
         return this;
     }
 
+    /// See [MapBuilder#replicas].
+    public QueueBuilder<E> replicas(int count) {
+        replication = replication.withReplicas(count);
+        return this;
+    }
+
+    /// See [MapBuilder#replicasOn].
+    public QueueBuilder<E> replicasOn(int... nodes) {
+        replication = replication.on(nodes);
+        return this;
+    }
+
     /// Opens the queue, and creates it if there is none. The client closes the handle unless the caller does so first.
     ///
     /// @throws IllegalArgumentException if the queue exists with another codec, or with other options than those set
     public RemoteQueue<E> open() {
-        return client.own(RemoteQueue.open(client.session(), name, codec, options, path, isStrict, recreates));
+        return client.own(RemoteQueue.open(client.session(), name, codec, options, path, isStrict, recreates,
+                replication));
     }
 }

@@ -1,9 +1,13 @@
 package io.leasehold.structures;
 
 import io.leasehold.lease.Session;
+import io.leasehold.structures.internal.bytes.ReplicatedBytes;
 import io.leasehold.structures.internal.counter.CounterEngine;
-import io.leasehold.structures.internal.handle.Calls;
+import io.leasehold.structures.internal.counter.CounterStore;
+import io.leasehold.structures.internal.memory.RetryBudget;
+import io.leasehold.structures.internal.replicated.protocol.Spec;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.function.LongUnaryOperator;
 
@@ -14,24 +18,31 @@ import java.util.function.LongUnaryOperator;
 /// not at all. Counters share their names with maps and queues.
 public final class RemoteAtomicLong implements AutoCloseable {
     private final String name;
-    private final Calls<CounterEngine> calls;
+    private final CounterStore store;
 
-    private RemoteAtomicLong(String name, Calls<CounterEngine> calls) {
+    private RemoteAtomicLong(String name, CounterStore store) {
         this.name = name;
-        this.calls = calls;
+        this.store = store;
     }
 
     /// Opens the counter `name`, and creates it with the value 0 if there is none.
     ///
     /// @throws IllegalArgumentException if `name` is a map or a queue
     public static RemoteAtomicLong open(Session session, String name) {
-        return open(session, name, MapOptions.defaults().timeout(), false);
+        return open(session, name, MapOptions.defaults().timeout(), false, Replication.UNSPECIFIED);
     }
 
-    static RemoteAtomicLong open(Session session, String name, Duration timeout, boolean recreates) {
-        return new RemoteAtomicLong(name, StructureKind.COUNTER.open(
+    static RemoteAtomicLong open(Session session, String name, Duration timeout, boolean recreates, Replication replication) {
+        Replication.Opened replicated = replication
+                .open(session, name, () -> new Spec(Spec.Kind.COUNTER, name, List.of(), Long.BYTES, 0), timeout, recreates).orElse(null);
+        if (replicated != null) {
+            return new RemoteAtomicLong(name, new CounterStore.Replicated(
+                    new ReplicatedBytes(replicated.client(), replicated.structure(), timeout, replication.isOneSided()),
+                    () -> new RetryBudget(replicated.client().clock(), "an update of counter '" + name + "'", timeout)));
+        }
+        return new RemoteAtomicLong(name, new CounterStore.Direct(StructureKind.COUNTER.open(
                 new StructureKind.Opening(session, name, Protection.STRUCTURE, timeout, recreates),
-                _ -> CounterEngine.ROOT_BYTES, memory -> CounterEngine.open(memory, name, timeout)));
+                _ -> CounterEngine.ROOT_BYTES, memory -> CounterEngine.open(memory, name, timeout))));
     }
 
     /// Destroys the counter `name`. Its open handles then throw [io.leasehold.lease.NoSuchNameException].
@@ -49,7 +60,7 @@ public final class RemoteAtomicLong implements AutoCloseable {
 
     /// Returns the value.
     public long get() {
-        return calls.call(CounterEngine::get);
+        return store.get();
     }
 
     /// Sets the value.
@@ -64,12 +75,12 @@ public final class RemoteAtomicLong implements AutoCloseable {
 
     /// Sets the value to `desired` if it is `expected`, and returns whether it was.
     public boolean compareAndSet(long expected, long desired) {
-        return calls.call(counter -> counter.compareAndExchange(expected, desired)) == expected;
+        return store.compareAndExchange(expected, desired) == expected;
     }
 
     /// Adds `delta`, and returns the old value.
     public long getAndAdd(long delta) {
-        return calls.call(counter -> counter.getAndAdd(delta));
+        return store.getAndAdd(delta);
     }
 
     /// Adds `delta`, and returns the new value.
@@ -100,7 +111,7 @@ public final class RemoteAtomicLong implements AutoCloseable {
     /// Applies `function`, and returns the old value. The function runs again if another caller changes the value meanwhile.
     public long getAndUpdate(LongUnaryOperator function) {
         Objects.requireNonNull(function, "function");
-        return calls.call(counter -> counter.getAndUpdate(function));
+        return store.getAndUpdate(function);
     }
 
     /// As [#getAndUpdate], but it returns the new value.
@@ -114,7 +125,7 @@ public final class RemoteAtomicLong implements AutoCloseable {
     /// Closes this handle. The counter stays.
     @Override
     public void close() {
-        calls.close();
+        store.close();
     }
 
     /// Names the counter without asking the node.

@@ -4,18 +4,21 @@ import com.google.common.collect.Lists;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.Session;
 import io.leasehold.structures.internal.async.AsyncWorkers;
-import io.leasehold.structures.internal.handle.Calls;
 import io.leasehold.structures.internal.handle.Handle;
 import io.leasehold.structures.internal.map.Change;
+import io.leasehold.structures.internal.map.DirectMap;
 import io.leasehold.structures.internal.map.HotKeys;
-import io.leasehold.structures.internal.map.JanitorTimer;
 import io.leasehold.structures.internal.map.MapDriver;
 import io.leasehold.structures.internal.map.MapEngine;
+import io.leasehold.structures.internal.map.MapStore;
 import io.leasehold.structures.internal.map.Remapping;
+import io.leasehold.structures.internal.map.ReplicatedMap;
 import io.leasehold.structures.internal.map.layout.MapRoot;
+import io.leasehold.structures.internal.map.state.MapCodecs;
 import io.leasehold.structures.internal.map.state.MapContext;
 import io.leasehold.structures.internal.memory.BulkChange;
 import io.leasehold.structures.internal.memory.Memory;
+import io.leasehold.structures.internal.replicated.protocol.Spec;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
@@ -80,6 +83,9 @@ import org.jspecify.annotations.Nullable;
 /// A handle outlives its session. After a pause or an outage it goes on with the session's [successor][Session#successor], and an
 /// operation waits for that. If the node has restarted, operations throw [io.leasehold.lease.NodeRestartedException].
 ///
+/// A map with [replicas][MapBuilder#replicas] survives its nodes. Its writes go through a replicated log, and its entries expire by the
+/// wall clock of that log's leader.
+///
 /// Every operation ends within [MapOptions#timeout()] (and what a request that is under way takes), with a
 /// [io.leasehold.lease.LeaseException] if need be. [io.leasehold.lease.OutcomeUnknownException] means that the connection broke
 /// at the moment that decides the operation and that another client changed the entry since, or that the session ended:
@@ -92,32 +98,29 @@ import org.jspecify.annotations.Nullable;
 /// @param <V> the values
 public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, AutoCloseable {
     private final String name;
-    private final Calls<MapEngine<K, V>> calls;
+    private final MapStore<K, V> store;
     private final Codec<V> values;
     private final long lifeNanos;
     private final StoredEntries<K, V> stored;
     private final HotKeys<K, V> hotKeys;
-    private final JanitorTimer<K, V> janitor;
     private final AsyncWorkers workers;
     private final AsyncRemoteHashMap<K, V> async;
     private final Set<K> keySet;
     private final Collection<V> valuesView;
     private final Set<Map.Entry<K, V>> entrySet;
 
-    private RemoteHashMap(Calls<MapEngine<K, V>> calls) {
-        this.calls = calls;
-        MapContext<K, V> context = calls.handle().engine().context();
-        name = context.name();
-        values = context.codecs().values();
-        lifeNanos = context.options().timeToLive().toNanos();
-        workers = new AsyncWorkers("map-" + name, context.memory().clock());
-        stored = new StoredEntries<>(context.codecs(), calls, lifeNanos);
-        hotKeys = new HotKeys<>(calls);
+    private RemoteHashMap(String name, MapStore<K, V> store) {
+        this.name = name;
+        this.store = store;
+        values = store.codecs().values();
+        lifeNanos = store.options().timeToLive().toNanos();
+        workers = new AsyncWorkers("map-" + name, store.clock());
+        stored = new StoredEntries<>(store, lifeNanos);
+        hotKeys = new HotKeys<>(store);
         keySet = new KeySetView<>(this, stored);
         valuesView = new ValuesView<>(this, stored);
         entrySet = new EntrySetView<>(this, stored);
         async = new AsyncRemoteHashMap<>(this, workers);
-        janitor = new JanitorTimer<>(calls);
     }
 
     /// Opens the map `name`, making it if there is none, with the default options.
@@ -132,16 +135,22 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, AutoClose
     /// @throws IllegalArgumentException if the map exists with other codecs
     public static <K, V> RemoteHashMap<K, V> open(Session session, String name, Codec<K> keys, Codec<V> values,
             MapOptions options) {
-        return open(session, name, keys, values, options, AccessPath.AUTOMATIC, 0, false);
+        return open(session, name, keys, values, options, AccessPath.AUTOMATIC, 0, false, Replication.UNSPECIFIED);
     }
 
     /// @param recreates whether the handle opens the name again when the map is gone
     static <K, V> RemoteHashMap<K, V> open(Session session, String name, Codec<K> keys, Codec<V> values, MapOptions options,
-            AccessPath path, long expectedSize, boolean recreates) {
-        return new RemoteHashMap<>(StructureKind.MAP.open(
+            AccessPath path, long expectedSize, boolean recreates, Replication replication) {
+        Replication.Opened replicated = replication.open(session, name,
+                () -> new Spec(Spec.Kind.MAP, name, List.of(keys.name(), values.name()), 0, 0), options.timeout(), recreates).orElse(null);
+        if (replicated != null) {
+            return new RemoteHashMap<>(name, new ReplicatedMap<>(replicated.client(), replicated.structure(), MapCodecs.of(keys, values),
+                    options, path, replication.isOneSided()));
+        }
+        return new RemoteHashMap<>(name, new DirectMap<>(StructureKind.MAP.open(
                 new StructureKind.Opening(session, name, options.protection(), options.timeout(), recreates),
                 mayGrow -> MapRoot.bytes(mayGrow ? Math.min(options.maxDepth(), MapRoot.ROOT_DEPTH_MAX) : options.maxDepth()),
-                memory -> MapEngine.of(MapContext.open(name, memory, options, keys, values, expectedSize), path)));
+                memory -> MapEngine.of(MapContext.open(name, memory, options, keys, values, expectedSize), path))));
     }
 
     /// Destroys the map `name` with all that is in it. Its open handles and their iterators throw [NoSuchNameException] as soon as they
@@ -155,7 +164,8 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, AutoClose
 
     /// Opens the map in `memory`, which it will close.
     static <K, V> RemoteHashMap<K, V> on(Memory memory, String name, Codec<K> keys, Codec<V> values, MapOptions options) {
-        return new RemoteHashMap<>(Handle.on(name, memory, MapEngine.of(MapContext.open(name, memory, options, keys, values))));
+        return new RemoteHashMap<>(name,
+                new DirectMap<>(Handle.on(name, memory, MapEngine.of(MapContext.open(name, memory, options, keys, values)))));
     }
 
     /// The name under which the map was opened.
@@ -170,15 +180,15 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, AutoClose
 
     @Override
     public @Nullable V get(Object key) {
-        return calls.call(key(key), (map, wanted) -> map.driver().get(wanted));
+        return store.get(key(key));
     }
 
     private Change<V> run(String operation, K key, Change<V> change) {
-        return calls.call(map -> map.driver().run(operation, key, change));
+        return store.run(operation, key, change);
     }
 
     private Remapping<V> run(String operation, K key, Remapping<V> remapping) {
-        return calls.call(map -> map.driver().run(operation, key, remapping));
+        return store.run(operation, key, remapping);
     }
 
     @Override
@@ -299,7 +309,7 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, AutoClose
                 List<Remapping<V>> remappings = some.stream().map(key -> new Remapping<V>(values, value -> function.apply(key, value),
                         () -> function.apply(key, null), lifeNanos).keepingFailure()).toList();
                 try {
-                    calls.run(map -> map.driver().runAll("computeAll", some, remappings));
+                    store.runAll("computeAll", some, remappings);
                 } finally {
                     remappings.forEach(remapping -> bulk.note(remapping.isDone()));
                 }
@@ -312,7 +322,7 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, AutoClose
 
     /// Operations on single keys that are to be carried out together. Make one for each thread, and use it again.
     public MapBatch<K, V> batch() {
-        return new MapBatch<>(calls, values, lifeNanos);
+        return new MapBatch<>(store, values, lifeNanos);
     }
 
     /// The entries of those of `keys` that have one; each is read at some time during the call. Costs as many round trips for 64
@@ -380,8 +390,7 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, AutoClose
 
     /// The number of entries: one round trip. Entries that have expired count until somebody has removed or replaced them.
     public long mappingCount() {
-        janitor.checkSoon();
-        return calls.call(map -> map.context().counters().count(map.context().budget("mappingCount")));
+        return store.count();
     }
 
     @Override
@@ -464,8 +473,7 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, AutoClose
     @Override
     public void close() {
         workers.close();
-        janitor.close();
-        calls.close();
+        store.close();
     }
 
     private static <T> T value(@Nullable T value) {

@@ -12,10 +12,12 @@ import io.leasehold.structures.internal.memory.Durations;
 import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.memory.RetryBudget;
 import io.leasehold.structures.internal.queue.Blocking;
+import io.leasehold.structures.internal.queue.DirectQueue;
 import io.leasehold.structures.internal.queue.QueueEngine;
 import io.leasehold.structures.internal.queue.QueueHead;
-import io.leasehold.structures.internal.queue.QueueIterator;
 import io.leasehold.structures.internal.queue.QueueSearch;
+import io.leasehold.structures.internal.queue.QueueStore;
+import io.leasehold.structures.internal.queue.ReplicatedQueue;
 import io.leasehold.structures.internal.queue.Taken;
 import io.leasehold.structures.internal.queue.layout.QueueShape;
 import java.lang.System.Logger;
@@ -78,7 +80,7 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
     private static final Logger LOG = System.getLogger(RemoteQueue.class.getName());
 
     private final String name;
-    private final Calls<QueueEngine<E>> calls;
+    private final QueueStore<E> store;
     private final Blocking<E> consumers;
     private final Blocking<E> producers;
     private final QueueSearch<E> search;
@@ -88,21 +90,21 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
     private final AsyncWorkers workers;
     private volatile boolean isClosed;
 
-    private RemoteQueue(String name, Calls<QueueEngine<E>> calls, Codec<E> codec, Duration timeout) {
+    private RemoteQueue(String name, QueueStore<E> store, Codec<E> codec) {
         this.name = name;
-        this.calls = calls;
-        shape = calls.handle().engine().shape();
-        consumers = Blocking.forElements(calls);
-        producers = Blocking.forRoom(calls, timeout);
-        search = new QueueSearch<>(calls, returned, codec);
-        workers = new AsyncWorkers("queue-" + name, calls.handle().engine().memory().clock());
+        this.store = store;
+        shape = store.shape();
+        consumers = store.consumers();
+        producers = store.producers();
+        search = new QueueSearch<>(store, returned, codec);
+        workers = new AsyncWorkers("queue-" + name, store.clock());
     }
 
     /// Opens the queue `name` as it is, or creates it with [QueueOptions#unbounded()] if there is none.
     ///
     /// @throws IllegalArgumentException if it was created with another codec, or the name is that of another structure
     public static <E> RemoteQueue<E> open(Session session, String name, Codec<E> codec) {
-        return open(session, name, codec, QueueOptions.unbounded(), AccessPath.AUTOMATIC, false, false);
+        return open(session, name, codec, QueueOptions.unbounded(), AccessPath.AUTOMATIC, false, false, Replication.UNSPECIFIED);
     }
 
     /// Opens the queue `name`, or creates it if there is none.
@@ -110,13 +112,19 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
     /// @throws IllegalArgumentException if it was created with another codec or other options, or the name is that of another
     ///     structure
     public static <E> RemoteQueue<E> open(Session session, String name, Codec<E> codec, QueueOptions options) {
-        return open(session, name, codec, options, AccessPath.AUTOMATIC, true, false);
+        return open(session, name, codec, options, AccessPath.AUTOMATIC, true, false, Replication.UNSPECIFIED);
     }
 
     /// @param isStrict whether a queue that exists must have been created with `options`
     /// @param recreates whether the handle opens the name again when the queue is gone
     static <E> RemoteQueue<E> open(Session session, String name, Codec<E> codec, QueueOptions options, AccessPath path, boolean isStrict,
-            boolean recreates) {
+            boolean recreates, Replication replication) {
+        Replication.Opened replicated = replication
+                .open(session, name, () -> ReplicatedQueue.specOf(name, options, codec), options.timeout(), recreates).orElse(null);
+        if (replicated != null) {
+            return new RemoteQueue<>(name, new ReplicatedQueue<>(replicated.client(), replicated.structure(), codec, options, isStrict),
+                    codec);
+        }
         // A queue that takes the place of this one must have its shape.
         AtomicReference<@Nullable QueueOptions> found = new AtomicReference<>();
         StructureKind.Opening opening = new StructureKind.Opening(session, name, options.protection(), options.timeout(), recreates);
@@ -129,7 +137,7 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
                     Duration.ofNanos(stored.visibilityNanos()), options.timeout()));
             return engine;
         });
-        return new RemoteQueue<>(name, calls, codec, options.timeout());
+        return new RemoteQueue<>(name, new DirectQueue<>(calls, options.timeout()), codec);
     }
 
     /// Destroys the queue `name` with all that is in it. Its open handles, their iterators and their deliveries throw
@@ -148,7 +156,7 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
     static <E> RemoteQueue<E> on(Memory memory, String name, Codec<E> codec, QueueOptions options, boolean isStrict) {
         try {
             QueueEngine<E> engine = QueueEngine.open(memory, name, codec, options, AccessPath.ONE_SIDED, isStrict);
-            return new RemoteQueue<>(name, Handle.on(name, memory, engine), codec, options.timeout());
+            return new RemoteQueue<>(name, new DirectQueue<>(Handle.on(name, memory, engine), options.timeout()), codec);
         } catch (RuntimeException e) {
             memory.close();
             throw e;
@@ -202,7 +210,7 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
         requireOpen();
         AtomicInteger published = new AtomicInteger();
         try {
-            return calls.onHandle(handle -> handle.call(waits, queue -> queue.put(elements, published)));
+            return store.put(elements, published, waits);
         } catch (LeaseException e) {
             if (published.get() == elements.size() && !elements.isEmpty()) {
                 return true;
@@ -237,7 +245,7 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
 
     /// What is only received comes back if this process dies before the caller has it.
     private @Nullable E receiveAndAcknowledge(boolean waits) {
-        RetryBudget budget = calls.handle().engine().scan().budget("taking an element");
+        RetryBudget budget = store.budget("taking an element");
         Delivery<E> delivery = receive(waits);
         while (delivery != null && !delivery.acknowledge()) {
             budget.lostRace();
@@ -249,7 +257,7 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
     private @Nullable E takeOne(boolean waits) {
         List<Taken<E>> taken = new ArrayList<>(1);
         try {
-            calls.onHandle(handle -> handle.call(waits, queue -> queue.take(1, taken)));
+            store.taker().take(1, waits, taken);
         } catch (OutcomeUnknownException e) {
             keep(taken);
             throw e;
@@ -313,7 +321,7 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
             throw new IllegalStateException(
                     "queue '" + name + "' was created with " + shape.delivery() + ": what is taken needs no acknowledgement");
         }
-        Claims<E> claims = new Claims<>(calls);
+        Claims<E> claims = new Claims<>(store);
         claims.take(1, waits);
         // What is not returned here comes back when its claim has lapsed.
         return claims.taken().isEmpty() ? null : claims.delivery(claims.taken().getFirst());
@@ -324,7 +332,7 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
     public @Nullable E peek() {
         requireOpen();
         E kept = returned.peek();
-        return kept != null ? kept : calls.call(queue -> queue.scan().peek());
+        return kept != null ? kept : store.peek();
     }
 
     /// Moves all elements to `target`, in order, with a round trip or two for every 64.
@@ -365,7 +373,7 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
         }
         boolean isEmpty = false;
         while (moved < most && !isEmpty) {
-            Claims<E> taken = new Claims<>(calls);
+            Claims<E> taken = new Claims<>(store);
             try {
                 isEmpty = taken.take(most - moved, waits && moved == 0);
             } catch (OutcomeUnknownException e) {
@@ -404,7 +412,7 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
 
     /// For a caller that acknowledges or releases later.
     Claims<E> newClaims() {
-        return new Claims<>(calls);
+        return new Claims<>(store);
     }
 
     /// Takes all elements and drops them.
@@ -415,7 +423,7 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
             Claims<E> claims;
             do {
                 returned.clear();
-                claims = new Claims<>(calls);
+                claims = new Claims<>(store);
                 claims.take(QueueHead.TAKE_MAX, true);
                 bulk.note(!claims.taken().isEmpty());
                 if (shape.isAcknowledged()) {
@@ -464,13 +472,13 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
     }
 
     private long count() {
-        return calls.call(queue -> queue.scan().count());
+        return store.count();
     }
 
     @Override
     public boolean isEmpty() {
         requireOpen();
-        return returned.isEmpty() && calls.call(queue -> queue.scan().isEmpty());
+        return returned.isEmpty() && store.isEmpty();
     }
 
     /// How many elements a bounded queue takes before it is full; else [Integer#MAX_VALUE].
@@ -483,7 +491,7 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
     @Override
     public Iterator<E> iterator() {
         requireOpen();
-        QueueIterator<E> waiting = new QueueIterator<>(calls);
+        Iterator<E> waiting = store.cursor();
         return returned.isEmpty() ? waiting : Iterators.concat(returned.iterator(), waiting);
     }
 
@@ -524,7 +532,7 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
             isClosed = true;
             consumers.close();
             producers.close();
-            calls.close();
+            store.close();
         }
     }
 

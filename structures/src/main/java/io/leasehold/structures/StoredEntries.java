@@ -1,12 +1,9 @@
 package io.leasehold.structures;
 
-import io.leasehold.structures.internal.handle.Calls;
-import io.leasehold.structures.internal.handle.Pinned;
 import io.leasehold.structures.internal.map.Change;
-import io.leasehold.structures.internal.map.MapEngine;
 import io.leasehold.structures.internal.map.MapScan;
+import io.leasehold.structures.internal.map.MapStore;
 import io.leasehold.structures.internal.map.Remapping;
-import io.leasehold.structures.internal.map.layout.MapRoot;
 import io.leasehold.structures.internal.map.state.MapCodecs;
 import io.leasehold.structures.internal.memory.BulkChange;
 import io.leasehold.structures.internal.value.Equality;
@@ -29,15 +26,15 @@ import java.util.function.Supplier;
 /// They address an entry by the key bytes that a scan read, and detect concurrent writes by the value bytes that it read.
 final class StoredEntries<K, V> implements Iterable<MapEntry<K, V>> {
     private final MapCodecs<K, V> codecs;
-    private final Calls<MapEngine<K, V>> calls;
+    private final MapStore<K, V> store;
     private final Codec<V> codec;
     private final Equality<K> keys;
     private final Equality<V> values;
     private final long lifeNanos;
 
-    StoredEntries(MapCodecs<K, V> codecs, Calls<MapEngine<K, V>> calls, long lifeNanos) {
-        this.codecs = codecs;
-        this.calls = calls;
+    StoredEntries(MapStore<K, V> store, long lifeNanos) {
+        codecs = store.codecs();
+        this.store = store;
         this.lifeNanos = lifeNanos;
         codec = codecs.values();
         keys = new Equality<>(codecs.keys());
@@ -54,20 +51,11 @@ final class StoredEntries<K, V> implements Iterable<MapEntry<K, V>> {
 
     @Override
     public Iterator<MapEntry<K, V>> iterator() {
-        return new MapIterator<>(this, scan());
-    }
-
-    /// Starts a scan, and returns the source of its groups.
-    private Supplier<List<MapScan.Found<K, V>>> scan() {
-        Pinned<MapEngine<K, V>> map = new Pinned<>(calls);
-        Map<MapRoot, MapScan<K, V>> scans = HashMap.newHashMap(1);
-        // The first step may re-create the map, whose shape may then be another.
-        return () -> map.call(engine -> scans.computeIfAbsent(engine.context().root(), _ -> new MapScan<>(engine.context()))
-                .next(engine.context().memory()));
+        return new MapIterator<>(this, store.scan());
     }
 
     private Change<V> run(String name, Stored<K> key, Change<V> change) {
-        return calls.call(map -> map.driver().run(name, key.value(), change.at(key)));
+        return store.run(name, key.value(), change.at(key));
     }
 
     /// Writes `value` and returns it as it is stored.
@@ -164,15 +152,15 @@ final class StoredEntries<K, V> implements Iterable<MapEntry<K, V>> {
             if (!run("replaceAll", key, change).hasChanged()) {
                 // Another writer came first. The driver retries from the current value until the timeout.
                 Remapping<V> remapping = new Remapping<V>(codec, value -> replacement.apply(value), null, lifeNanos).at(key);
-                calls.run(map -> map.driver().run("replaceAll", key.value(), remapping));
+                store.run("replaceAll", key.value(), remapping);
             }
             bulk.note(true);
         }));
     }
 
     void clear() {
-        Supplier<List<MapScan.Found<K, V>>> scan = scan();
-        MapBatch<K, V> batch = new MapBatch<>(calls, codec, lifeNanos);
+        Supplier<List<MapScan.Found<K, V>>> scan = store.scan();
+        MapBatch<K, V> batch = new MapBatch<>(store, codec, lifeNanos);
         BulkChange.run(bulk -> {
             for (List<MapScan.Found<K, V>> group = scan.get(); !group.isEmpty(); group = scan.get()) {
                 group.forEach(found -> batch.deleteStored(found.key()));

@@ -24,6 +24,7 @@ import io.leasehold.structures.internal.memory.leased.SpreadMemory;
 import io.leasehold.structures.internal.memory.leased.SystemSources;
 import io.leasehold.structures.internal.queue.layout.QueueShape;
 import io.leasehold.structures.internal.queue.layout.SegmentLayout;
+import io.leasehold.structures.internal.replicated.protocol.Spec;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.Arrays;
@@ -38,19 +39,21 @@ import org.jspecify.annotations.Nullable;
 
 /// The kinds of structure that share the names of heaps. A kind opens and destroys its own structures, and no others.
 enum StructureKind {
-    MAP(MapRoot.MAGIC, MapRoot.bytes(0), LeaseTerms.DEFAULT),
-    QUEUE(QueueShape.FORMAT, QueueShape.ROOT_BYTES, LeaseTerms.PASSING),
-    COUNTER(CounterEngine.FORMAT, CounterEngine.ROOT_BYTES, LeaseTerms.DEFAULT);
+    MAP(Spec.Kind.MAP, MapRoot.MAGIC, MapRoot.bytes(0), LeaseTerms.DEFAULT),
+    QUEUE(Spec.Kind.QUEUE, QueueShape.FORMAT, QueueShape.ROOT_BYTES, LeaseTerms.PASSING),
+    COUNTER(Spec.Kind.COUNTER, CounterEngine.FORMAT, CounterEngine.ROOT_BYTES, LeaseTerms.DEFAULT);
 
     /// The lowest byte of a root's first word is the format's version, which does not change the kind.
     private static final long KIND_MASK = ~0xffL;
 
+    private final Spec.Kind replicated;
     private final long magic;
     private final long rootBytesMin;
     @SuppressWarnings("ImmutableEnumChecker") // A record of durations.
     private final LeaseTerms terms;
 
-    StructureKind(long magic, long rootBytesMin, LeaseTerms terms) {
+    StructureKind(Spec.Kind replicated, long magic, long rootBytesMin, LeaseTerms terms) {
+        this.replicated = replicated;
         this.magic = magic;
         this.rootBytesMin = rootBytesMin;
         this.terms = terms;
@@ -142,6 +145,9 @@ enum StructureKind {
     ///
     /// @throws IllegalArgumentException if it is of another kind
     void destroy(Session session, String name) {
+        if (Replication.destroy(session, replicated, name)) {
+            return;
+        }
         destroy(session, name, MapOptions.defaults().timeout(), heap -> {
             StructureKind found = of(firstWord(heap), heap.rootBytes() - trailerBytes(session));
             if (found != null && found != this) {

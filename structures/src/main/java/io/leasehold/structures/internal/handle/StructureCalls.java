@@ -66,7 +66,12 @@ public final class StructureCalls {
 
     /// Reads the next codec of a description, as one of that name which passes bytes through.
     public static Codec<byte[]> getCodec(ByteBuffer description) {
-        return new RawCodec(new String(getBytes(description), StandardCharsets.UTF_8));
+        return rawCodec(new String(getBytes(description), StandardCharsets.UTF_8));
+    }
+
+    /// A codec of that name which passes bytes through.
+    public static Codec<byte[]> rawCodec(String name) {
+        return new RawCodec(name);
     }
 
     public static <T> byte[] encode(Codec<T> codec, T value) {

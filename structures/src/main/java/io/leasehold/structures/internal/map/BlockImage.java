@@ -72,7 +72,7 @@ public final class BlockImage<K, V> {
     void value(V value, long expiry) {
         hasValue = false;
         valueBytes = codecs.values().encodedBytes(value);
-        if (valueBytes > KeyValueBlock.VALUE_BYTES_MAX) {
+        if (valueBytes > KeyValueBlock.VALUE_BYTES_MAX && valueBytes > codecs.valueBytesMax()) {
             throw new IllegalArgumentException(
                     "value of " + valueBytes + " bytes is longer than the limit of " + KeyValueBlock.VALUE_BYTES_MAX);
         }

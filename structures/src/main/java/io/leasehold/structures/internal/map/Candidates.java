@@ -136,7 +136,7 @@ final class Candidates {
     }
 
     private static boolean hasValueBytes(MemorySegment block) {
-        return KeyValueBlock.valueBytes(block) >= 0 && KeyValueBlock.valueBytes(block) <= KeyValueBlock.VALUE_BYTES_MAX;
+        return KeyValueBlock.valueBytes(block) >= 0 && KeyValueBlock.valueBytes(block) <= KeyValueBlock.ROW_BYTES_MAX;
     }
 
     /// What has to be read of a block, as its header says. Of one that is not large, all that is needed was read.

@@ -73,6 +73,14 @@ public final class MapScan<K, V> {
         ahead.push(new Part(0, 0, 0));
     }
 
+    /// Returns a scan that goes on from here in a map with the same entries and the same hash.
+    MapScan<K, V> on(MapContext<K, V> copy) {
+        MapScan<K, V> next = new MapScan<>(copy);
+        next.ahead.clear();
+        next.ahead.addAll(ahead);
+        return next;
+    }
+
     /// The next entries; none if there are no more.
     public List<Found<K, V>> next(Memory memory) {
         List<Found<K, V>> group = new ArrayList<>(GROUP);

@@ -7,7 +7,6 @@ import io.leasehold.structures.internal.handle.Calls;
 import io.leasehold.structures.internal.handle.Outage;
 import io.leasehold.structures.internal.memory.Backoff;
 import io.leasehold.structures.internal.memory.Durations;
-import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.memory.leased.HeapMemory;
 import java.time.Duration;
 import java.util.Map;
@@ -34,37 +33,50 @@ public final class Blocking<E> {
     /// Without a watch at the node, one caller polls so often.
     private static final long POLL_NANOS = 1_000_000;
 
-    private final Calls<QueueEngine<E>> calls;
-    private final Function<QueueEngine<E>, Map<Long, Long>> words;
-    private final Duration watchMax;
+    private final LongSupplier clock;
+    /// Paces the attempts of a caller before it parks; `null` if it parks at once.
+    private final @Nullable Supplier<Backoff> backoffs;
+    /// `null` if callers have to poll.
+    private final @Nullable Waiters waiters;
     private final long outageNanosMax;
-    private final Waiters waiters = new Waiters(this::watch);
 
-    private Blocking(Calls<QueueEngine<E>> calls, Function<QueueEngine<E>, Map<Long, Long>> words, Duration watchMax, long outageNanosMax) {
-        this.calls = calls;
-        this.words = words;
-        this.watchMax = watchMax;
+    private Blocking(LongSupplier clock, @Nullable Supplier<Backoff> backoffs, @Nullable Waiters waiters, long outageNanosMax) {
+        this.clock = clock;
+        this.backoffs = backoffs;
+        this.waiters = waiters;
         this.outageNanosMax = outageNanosMax;
     }
 
+    /// For a queue whose attempts are too costly to poll with.
+    static <E> Blocking<E> parking(LongSupplier clock, Supplier<CompletableFuture<?>> watches, long outageNanosMax) {
+        return new Blocking<>(clock, null, new Waiters(watches), outageNanosMax);
+    }
+
+    private static <E> Blocking<E> polling(Calls<QueueEngine<E>> calls, Function<QueueEngine<E>, Map<Long, Long>> words, Duration watchMax,
+            long outageNanosMax) {
+        Waiters waiters = calls.handle().hasSession() ? new Waiters(() -> watch(calls.handle().engine(), words, watchMax)) : null;
+        return new Blocking<>(calls.handle().engine().memory().clock(), () -> new Backoff(calls.handle().engine().memory()), waiters,
+                outageNanosMax);
+    }
+
     /// For consumers, who wait out any outage.
-    public static <E> Blocking<E> forElements(Calls<QueueEngine<E>> calls) {
+    static <E> Blocking<E> forElements(Calls<QueueEngine<E>> calls) {
         QueueEngine<E> queue = calls.handle().engine();
         Duration watchMax = queue.shape().isAcknowledged() && queue.memory().isSpread() ? SPREAD_CLAIMS_WATCH_MAX : WATCH_MAX;
         if (queue.shape().isAcknowledged()) {
             // Only a consumer that polls notices that a claim has lapsed.
             watchMax = Comparators.min(watchMax, Duration.ofNanos(queue.shape().visibilityNanos() / 4));
         }
-        return new Blocking<>(calls, QueueEngine::vacancy, watchMax, Long.MAX_VALUE);
+        return polling(calls, QueueEngine::vacancy, watchMax, Long.MAX_VALUE);
     }
 
     /// For producers, who fail when an outage has lasted for `timeout`.
-    public static <E> Blocking<E> forRoom(Calls<QueueEngine<E>> calls, Duration timeout) {
-        return new Blocking<>(calls, QueueEngine::front, ROOM_WATCH_MAX, Durations.nanos(timeout));
+    static <E> Blocking<E> forRoom(Calls<QueueEngine<E>> calls, Duration timeout) {
+        return polling(calls, QueueEngine::front, ROOM_WATCH_MAX, Durations.nanos(timeout));
     }
 
-    private CompletableFuture<?> watch() {
-        QueueEngine<E> queue = calls.handle().engine();
+    private static <E> CompletableFuture<?> watch(QueueEngine<E> queue, Function<QueueEngine<E>, Map<Long, Long>> words,
+            Duration watchMax) {
         Map<Long, Long> watched = words.apply(queue);
         CompletableFuture<Boolean> change = !watched.isEmpty() && queue.memory() instanceof HeapMemory memory
                 ? memory.awaitChange(watched, watchMax) : null;
@@ -73,13 +85,12 @@ public final class Blocking<E> {
 
     /// Where asynchronous calls park; `null` if they have to poll.
     public @Nullable Waiters waiters() {
-        return calls.handle().hasSession() ? waiters : null;
+        return waiters;
     }
 
     /// Returns `attempt` for one call that may wait `timeoutNanos`: it returns `null` instead of reporting an outage, as long as the
     /// call may go on waiting.
     public <T> Supplier<@Nullable T> throughOutages(long timeoutNanos, Supplier<@Nullable T> attempt) {
-        LongSupplier clock = calls.handle().engine().memory().clock();
         long beginNanos = clock.getAsLong();
         AtomicReference<@Nullable Long> outageNanos = new AtomicReference<>();
         return () -> {
@@ -90,7 +101,7 @@ public final class Blocking<E> {
             } catch (NodeUnavailableException e) {
                 long nowNanos = clock.getAsLong();
                 long sinceNanos = Objects.requireNonNullElse(outageNanos.compareAndExchange(null, nowNanos), nowNanos);
-                if (!Outage.isCauseOf(e) || !calls.handle().hasSession() || nowNanos - beginNanos >= timeoutNanos
+                if (!Outage.isCauseOf(e) || waiters == null || nowNanos - beginNanos >= timeoutNanos
                         || nowNanos - sinceNanos >= outageNanosMax) {
                     throw e;
                 }
@@ -101,37 +112,36 @@ public final class Blocking<E> {
 
     /// Tries until there is a result, the time is over, or the thread is interrupted; at least once.
     public <T> @Nullable T await(long timeoutNanos, Supplier<@Nullable T> attempt) throws InterruptedException {
-        Memory memory = calls.handle().engine().memory();
-        long beginNanos = memory.clock().getAsLong();
+        long beginNanos = clock.getAsLong();
         Supplier<@Nullable T> tolerant = throughOutages(timeoutNanos, attempt);
-        Backoff backoff = new Backoff(memory);
+        Backoff backoff = backoffs == null ? null : backoffs.get();
         boolean hasParked = false;
         try {
             while (true) {
                 if (Thread.interrupted()) {
                     throw new InterruptedException("interrupted while waiting for a queue");
                 }
-                boolean isLast = memory.clock().getAsLong() - beginNanos >= timeoutNanos;
+                boolean isLast = clock.getAsLong() - beginNanos >= timeoutNanos;
                 T answer = tolerant.get();
                 if (answer != null || isLast) {
                     return answer;
                 }
-                long leftNanos = timeoutNanos - (memory.clock().getAsLong() - beginNanos);
-                if (waiters() != null && (hasParked || backoff.hasSpun() || !waiters.isEmpty())) {
+                long leftNanos = timeoutNanos - (clock.getAsLong() - beginNanos);
+                if (waiters != null && (hasParked || backoff == null || backoff.hasSpun() || !waiters.isEmpty())) {
                     hasParked = true;
-                    park(leftNanos);
+                    park(waiters, leftNanos);
                 } else {
-                    backoff.pause(leftNanos);
+                    Objects.requireNonNull(backoff).pause(leftNanos);
                 }
             }
         } finally {
-            if (hasParked) {
+            if (hasParked && waiters != null) {
                 waiters.leave();
             }
         }
     }
 
-    private void park(long nanos) throws InterruptedException {
+    private static void park(Waiters waiters, long nanos) throws InterruptedException {
         CompletableFuture<?> turn = waiters.enqueue(nanos);
         try {
             turn.get();
@@ -144,6 +154,8 @@ public final class Blocking<E> {
 
     /// Wakes all callers, so that they find the handle closed.
     public void close() {
-        waiters.wakeAll();
+        if (waiters != null) {
+            waiters.wakeAll();
+        }
     }
 }

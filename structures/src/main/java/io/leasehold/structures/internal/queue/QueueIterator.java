@@ -4,14 +4,13 @@ import io.leasehold.structures.internal.handle.Calls;
 import io.leasehold.structures.internal.handle.Pinned;
 import io.leasehold.structures.internal.value.Stored;
 import java.util.ArrayDeque;
-import java.util.Iterator;
 import java.util.NoSuchElementException;
 import org.jspecify.annotations.Nullable;
 
 /// Walks over the elements that wait, in order: weakly consistent. An element that waits from before the first step to after the
 /// last is returned once, one that comes or goes meanwhile at most once. Holds no lease between steps. Three round trips for
 /// every 64 elements. For one thread.
-public final class QueueIterator<E> implements Iterator<E> {
+public final class QueueIterator<E> implements QueueStore.Cursor<E> {
     private final Pinned<QueueEngine<E>> queue;
     private final ArrayDeque<QueueScan.Waiting<E>> ahead = new ArrayDeque<>();
     /// Where to look on; `null` at the end.
@@ -34,11 +33,7 @@ public final class QueueIterator<E> implements Iterator<E> {
     }
 
     @Override
-    public E next() {
-        return nextStored().value();
-    }
-
-    Stored<E> nextStored() {
+    public Stored<E> nextStored() {
         if (!hasNext()) {
             throw new NoSuchElementException();
         }
@@ -46,14 +41,8 @@ public final class QueueIterator<E> implements Iterator<E> {
         return last.element();
     }
 
-    /// Removes the element returned last, unless somebody else has taken it.
     @Override
-    public void remove() {
-        removeLast();
-    }
-
-    /// As [#remove()], and says whether this call removed it.
-    boolean removeLast() {
+    public boolean removeLast() {
         QueueScan.Waiting<E> element = last;
         if (element == null) {
             throw new IllegalStateException("next() has not been called, or its element has been removed");

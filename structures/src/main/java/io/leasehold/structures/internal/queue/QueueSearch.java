@@ -1,7 +1,6 @@
 package io.leasehold.structures.internal.queue;
 
 import io.leasehold.structures.Codec;
-import io.leasehold.structures.internal.handle.Calls;
 import io.leasehold.structures.internal.memory.BulkChange;
 import io.leasehold.structures.internal.value.Equality;
 import io.leasehold.structures.internal.value.Stored;
@@ -11,13 +10,13 @@ import java.util.function.Predicate;
 
 /// Finds and removes elements anywhere in a queue, including those that the handle took and could not deliver. Thread-safe.
 public final class QueueSearch<E> {
-    private final Calls<QueueEngine<E>> calls;
+    private final QueueStore<E> store;
     private final Collection<E> undelivered;
     private final Equality<E> equality;
 
     /// @param undelivered a concurrent collection whose elements come before those in remote memory
-    public QueueSearch(Calls<QueueEngine<E>> calls, Collection<E> undelivered, Codec<E> codec) {
-        this.calls = calls;
+    public QueueSearch(QueueStore<E> store, Collection<E> undelivered, Codec<E> codec) {
+        this.store = store;
         this.undelivered = undelivered;
         equality = new Equality<>(codec);
     }
@@ -25,7 +24,7 @@ public final class QueueSearch<E> {
     public boolean contains(Object element) {
         Predicate<Stored<E>> isEqual = equality.to(element);
         boolean isFound = undelivered.stream().map(this::stored).anyMatch(isEqual);
-        QueueIterator<E> waiting = new QueueIterator<>(calls);
+        QueueStore.Cursor<E> waiting = store.cursor();
         while (!isFound && waiting.hasNext()) {
             isFound = isEqual.test(waiting.nextStored());
         }
@@ -54,7 +53,7 @@ public final class QueueSearch<E> {
             for (E element : List.copyOf(undelivered)) {
                 bulk.note(bulk.count() < limit && filter.test(stored(element)) && undelivered.remove(element));
             }
-            QueueIterator<E> waiting = new QueueIterator<>(calls);
+            QueueStore.Cursor<E> waiting = store.cursor();
             while (bulk.count() < limit && waiting.hasNext()) {
                 bulk.note(filter.test(waiting.nextStored()) && waiting.removeLast());
             }

@@ -1,5 +1,6 @@
 package io.leasehold.structures.internal.map.layout;
 
+import io.leasehold.structures.internal.replicated.protocol.Row;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
@@ -32,6 +33,8 @@ public final class KeyValueBlock {
     public static final int HEADER_BYTES = 40;
     public static final int KEY_BYTES_MAX = 1 << 16;
     public static final int VALUE_BYTES_MAX = 64 << 20;
+    /// The same in a replica's table, which no released client reads.
+    public static final int ROW_BYTES_MAX = VALUE_BYTES_MAX + Row.HEADER_BYTES;
 
     static final int HASH_OFFSET = 16;
     private static final int KEY_CODEC_OFFSET = 2;
@@ -114,14 +117,14 @@ public final class KeyValueBlock {
         int key = keyBytes(header);
         int value = valueBytes(header);
         return header.get(ValueLayout.JAVA_BYTE, 0) == FORMAT && key >= 0 && key <= KEY_BYTES_MAX && value >= 0
-                && value <= VALUE_BYTES_MAX;
+                && value <= ROW_BYTES_MAX;
     }
 
     /// Whether the header's lengths are possible and what `block` holds reaches to the end of the key.
     public static boolean holdsKey(MemorySegment block) {
         int key = keyBytes(block);
         int value = valueBytes(block);
-        return key >= 0 && key <= KEY_BYTES_MAX && value >= 0 && value <= VALUE_BYTES_MAX
+        return key >= 0 && key <= KEY_BYTES_MAX && value >= 0 && value <= ROW_BYTES_MAX
                 && HEADER_BYTES + key <= block.byteSize();
     }
 

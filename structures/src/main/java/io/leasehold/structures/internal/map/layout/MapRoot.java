@@ -14,6 +14,7 @@ import java.lang.foreign.ValueLayout;
 import java.math.RoundingMode;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
+import java.util.OptionalInt;
 
 /// The root of a map: what it is, how many entries it has, and the directory of its subtables.
 ///
@@ -79,17 +80,19 @@ public record MapRoot(long address, int seed, SubtableShape shape, int rootDepth
     ///
     /// @throws IllegalArgumentException if it has other codecs, or is no map
     public static MapRoot open(Memory memory, MapOptions options, String keyCodec, String valueCodec) {
-        return open(memory, options, keyCodec, valueCodec, 0);
+        return open(memory, options, keyCodec, valueCodec, 0, OptionalInt.empty());
     }
 
     /// As [#open(Memory, MapOptions, String, String)]; a new map gets subtables for `expectedSize` entries.
-    public static MapRoot open(Memory memory, MapOptions options, String keyCodec, String valueCodec, long expectedSize) {
+    /// @param seed of a new map's hash, unless it is to be random
+    public static MapRoot open(Memory memory, MapOptions options, String keyCodec, String valueCodec, long expectedSize,
+            OptionalInt seed) {
         checkName(keyCodec);
         checkName(valueCodec);
         RetryBudget budget = new RetryBudget(memory.clock(), "opening of a map", options.timeout());
         try (Access access = memory.access()) {
             if (magic(memory, access, budget) == 0) {
-                create(memory, options, keyCodec, valueCodec, expectedSize, budget);
+                create(memory, options, keyCodec, valueCodec, expectedSize, seed, budget);
             }
             // Read after the magic, which is written after all that is read here.
             MemorySegment header = header(memory, access, budget);
@@ -164,7 +167,7 @@ public record MapRoot(long address, int seed, SubtableShape shape, int rootDepth
     }
 
     private static void create(Memory memory, MapOptions options, String keyCodec, String valueCodec, long expectedSize,
-            RetryBudget budget) {
+            OptionalInt seed, RetryBudget budget) {
         if (memory.rootBytes() < bytes(0)) {
             throw new IllegalArgumentException("a map takes a root of " + bytes(0) + " bytes, this one has " + memory.rootBytes());
         }
@@ -180,7 +183,7 @@ public record MapRoot(long address, int seed, SubtableShape shape, int rootDepth
                 int depth = Math.min(rootDepth, FirstSubtables.depthFor(expectedSize, shape));
                 MemorySegment directory = FirstSubtables.write(memory, access, shape, depth);
                 MemorySegment header = Arena.ofAuto().allocate(HEADER_BYTES, Long.BYTES);
-                header.set(INT, SEED_OFFSET, memory.random().nextInt());
+                header.set(INT, SEED_OFFSET, seed.orElseGet(memory.random()::nextInt));
                 header.set(INT, SHAPE_OFFSET, shape.groups());
                 header.set(INT, ROOT_DEPTH_OFFSET, rootDepth);
                 header.set(INT, MAX_DEPTH_OFFSET, options.maxDepth() > rootDepth ? options.maxDepth() : 0);

@@ -1,6 +1,7 @@
 package io.leasehold.structures.internal.map.state;
 
 import io.leasehold.structures.Codec;
+import io.leasehold.structures.internal.handle.StructureCalls;
 import io.leasehold.structures.internal.map.layout.KeyValueBlock;
 import java.lang.foreign.MemorySegment;
 
@@ -11,7 +12,15 @@ import java.lang.foreign.MemorySegment;
 /// @param keyId of the codec of the keys
 /// @param valueId of the codec of the values
 public record MapCodecs<K, V>(Codec<K> keys, Codec<V> values, short keyId, short valueId) {
-    static <K, V> MapCodecs<K, V> of(Codec<K> keys, Codec<V> values) {
+    /// The values of a replica's table.
+    public static final Codec<byte[]> ROWS = StructureCalls.rawCodec("replica-row");
+
+    /// The longest encoded value. A row has a header besides a value of any length.
+    public int valueBytesMax() {
+        return ROWS.equals(values) ? KeyValueBlock.ROW_BYTES_MAX : KeyValueBlock.VALUE_BYTES_MAX;
+    }
+
+    public static <K, V> MapCodecs<K, V> of(Codec<K> keys, Codec<V> values) {
         return new MapCodecs<>(keys, values, KeyValueBlock.codecId(keys.name()), KeyValueBlock.codecId(values.name()));
     }
 

@@ -11,6 +11,7 @@ import io.leasehold.structures.internal.map.layout.SubtableShape;
 import io.leasehold.structures.internal.memory.FormatUpgrade;
 import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.memory.RetryBudget;
+import java.util.OptionalInt;
 
 /// What the operations of one handle on a map have in common.
 ///
@@ -36,7 +37,13 @@ public record MapContext<K, V>(String name, Memory memory, MapOptions options, M
     /// Opens the map; a new one gets room for `expectedSize` entries.
     public static <K, V> MapContext<K, V> open(String name, Memory memory, MapOptions options, Codec<K> keys, Codec<V> values,
             long expectedSize) {
-        MapRoot root = MapRoot.open(memory, options, keys.name(), values.name(), expectedSize);
+        return open(name, memory, options, keys, values, expectedSize, OptionalInt.empty());
+    }
+
+    /// @param seed of a new map's hash, unless it is to be random
+    public static <K, V> MapContext<K, V> open(String name, Memory memory, MapOptions options, Codec<K> keys, Codec<V> values,
+            long expectedSize, OptionalInt seed) {
+        MapRoot root = MapRoot.open(memory, options, keys.name(), values.name(), expectedSize, seed);
         return new MapContext<>(name, memory, options, MapCodecs.of(keys, values), root, new Directory(root),
                 new SizeCounters(root, memory), new LocationCache(options.locationCacheEntries(), memory.random()),
                 Hashing.xxh3_64(root.seed()), new ExpiryClock(memory.nodeClock()), new NearEntries(options.nearCache(), memory.clock()),

@@ -1,0 +1,111 @@
+package io.leasehold.structures;
+
+import com.google.common.base.Preconditions;
+import com.google.common.collect.Maps;
+import io.leasehold.lease.Cluster;
+import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.lease.Session;
+import io.leasehold.structures.internal.replicated.ClusterClient;
+import io.leasehold.structures.internal.replicated.Peers;
+import io.leasehold.structures.internal.replicated.protocol.Answer;
+import io.leasehold.structures.internal.replicated.protocol.Layout;
+import io.leasehold.structures.internal.replicated.protocol.Operation;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+
+/// The members of a durable cluster and their replicas, for its operator. Thread-safe.
+///
+/// Changing the members needs a majority of them, and the policy's consent to WRITE on the named memory `leasehold/members`.
+public final class Members {
+    private static final Duration DESCRIBE_TIMEOUT = Duration.ofSeconds(2);
+
+    private final ClusterClient client;
+
+    /// Where a member is in its life.
+    public enum State {
+        /// It was added, and has not been started yet.
+        ADDED,
+        /// It may hold replicas.
+        ACTIVE,
+        /// It was removed, and its replicas are moving to other members.
+        LEAVING
+    }
+
+    /// A member, with what it says of itself.
+    ///
+    /// @param roomBytes how much more its replicas may store; 0 unless it responds
+    /// @param replicas empty unless it responds
+    public record Member(int node, String address, State state, boolean isResponding, long roomBytes, List<Replica> replicas) {
+    }
+
+    /// A member's replica of a Raft group. Group 0 is the catalogue, and each of the others serves many structures.
+    ///
+    /// @param leader the node that the member takes for the leader; -1 if it knows of none
+    /// @param lag how many entries it has applied fewer than the most advanced replica that responds
+    /// @param voters the nodes that the member takes the group to consist of
+    public record Replica(int group, int leader, long term, long lag, long storedBytes, List<Integer> voters) {
+    }
+
+    Members(Session session) {
+        Preconditions.checkArgument(session.isDurable(), "the client's node is not durable, so it has no members; start it with --data");
+        client = ClusterClient.of(session, MapOptions.defaults().timeout());
+    }
+
+    /// Asks all members, and lists them by number. This needs no majority: without one, the list is the newest that any member knows.
+    ///
+    /// @throws NodeUnavailableException if no member responds, or the cluster has not formed yet
+    public List<Member> list() {
+        Peers peers = client.peers();
+        Map<Integer, Optional<Answer.Status>> statuses = new HashMap<>();
+        // The first responses tell of further members.
+        for (List<Integer> nodes = peers.holders(0); !statuses.keySet().containsAll(nodes); nodes = peers.holders(0)) {
+            Map<Integer, CompletableFuture<Optional<Answer.Status>>> asked = Maps.toMap(
+                    nodes.stream().filter(node -> !statuses.containsKey(node)).toList(),
+                    node -> CompletableFuture.supplyAsync(() -> peers.describe(node, DESCRIBE_TIMEOUT), Thread::startVirtualThread));
+            asked.forEach((node, status) -> statuses.put(node, status.join()));
+            for (Answer.Status status : statuses.values().stream().flatMap(Optional::stream).toList()) {
+                peers.bindTo(peers.cluster() != 0 ? peers.cluster() : status.cluster());
+                peers.learn(status.layout());
+            }
+        }
+        if (peers.layout().members().isEmpty()) {
+            throw NodeUnavailableException.of("no node that responds knows the members; the cluster forms when most of them run", null);
+        }
+        statuses.replaceAll((_, status) -> status.filter(known -> known.cluster() == peers.cluster()));
+        Map<Integer, Long> applied = statuses.values().stream().flatMap(Optional::stream).flatMap(status -> status.replicas().stream())
+                .collect(Collectors.toMap(Answer.Progress::group, Answer.Progress::applied, Math::max));
+        return peers.layout().members().stream().sorted(Comparator.comparingInt(Layout.Member::node))
+                .map(member -> describe(member, statuses.getOrDefault(member.node(), Optional.empty()), applied)).toList();
+    }
+
+    private static Member describe(Layout.Member member, Optional<Answer.Status> status, Map<Integer, Long> applied) {
+        State state = member.isLeaving() ? State.LEAVING : member.isActive() ? State.ACTIVE : State.ADDED;
+        List<Replica> replicas = status.stream().flatMap(known -> known.replicas().stream()).map(one -> new Replica(one.group(),
+                one.leader(), one.term(), applied.getOrDefault(one.group(), 0L) - one.applied(), one.storedBytes(), one.voters()))
+                .toList();
+        return new Member(member.node(), member.address(), state, status.isPresent(), status.map(Answer.Status::roomBytes).orElse(0L),
+                replicas);
+    }
+
+    /// Admits a node. When it runs with an empty data directory, it gets the replicas that groups lack.
+    ///
+    /// @param address `host:port`, where the other members and the clients reach it
+    /// @throws IllegalArgumentException if a member has that number or that address
+    public void add(int node, String address) {
+        Preconditions.checkArgument(Cluster.parse(address).members().size() == 1, "'%s' is not one address", address);
+        client.onCatalogue(new Operation.AddMember(node, address.strip()), client.begin("adding node " + node));
+    }
+
+    /// Begins to remove a member, whether it runs or not. It is [State#LEAVING] until its replicas have moved, and then stops.
+    ///
+    /// @throws IllegalArgumentException if there is no such member, or it is the last active one
+    public void remove(int node) {
+        client.onCatalogue(new Operation.RemoveMember(node), client.begin("removing node " + node));
+    }
+}

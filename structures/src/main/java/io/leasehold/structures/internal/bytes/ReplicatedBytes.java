@@ -1,0 +1,104 @@
+package io.leasehold.structures.internal.bytes;
+
+import com.google.common.base.Preconditions;
+import com.google.common.primitives.Longs;
+import io.leasehold.lease.OutOfBoundsException;
+import io.leasehold.structures.AccessPath;
+import io.leasehold.structures.MapOptions;
+import io.leasehold.structures.internal.map.ReplicaReader;
+import io.leasehold.structures.internal.replicated.ClusterClient;
+import io.leasehold.structures.internal.replicated.Deadline;
+import io.leasehold.structures.internal.replicated.protocol.Answer;
+import io.leasehold.structures.internal.replicated.protocol.Edit;
+import io.leasehold.structures.internal.replicated.protocol.Operation;
+import io.leasehold.structures.internal.replicated.protocol.Place;
+import io.leasehold.structures.internal.replicated.protocol.Row;
+import io.leasehold.structures.internal.replicated.protocol.Structure;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.nio.ByteOrder;
+import java.time.Duration;
+import java.util.function.Function;
+
+/// A range of bytes behind a group's log. Thread-safe.
+public final class ReplicatedBytes {
+    private static final ValueLayout.OfLong WORD = ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
+
+    private final ClusterClient client;
+    private final Place place;
+    private final long lengthBytes;
+    private final String what;
+    private final ReplicaReader reader;
+
+    /// @param isOneSided false to read only through the log
+    public ReplicatedBytes(ClusterClient client, Structure structure, Duration timeout, boolean isOneSided) {
+        this.client = client;
+        place = structure.places().getFirst();
+        lengthBytes = structure.spec().capacity();
+        what = structure.spec().kind().noun() + " '" + structure.spec().name() + "'";
+        int pages = (int) Math.min(MapOptions.defaults().locationCacheEntries(), Math.ceilDiv(lengthBytes, Row.PAGE_BYTES));
+        reader = new ReplicaReader(client, place, what, MapOptions.defaults().withTimeout(timeout).withLocationCacheEntries(pages),
+                AccessPath.AUTOMATIC, isOneSided);
+    }
+
+    public long lengthBytes() {
+        return lengthBytes;
+    }
+
+    private int checkRange(long offset, long bytes) {
+        if (offset < 0 || offset > lengthBytes - bytes) {
+            throw OutOfBoundsException.of(bytes + " bytes at " + offset + " lie outside the " + lengthBytes + " bytes of " + what, null);
+        }
+        Edit.checkLength("a transfer", bytes, Edit.VALUE_BYTES_MAX);
+        return (int) bytes;
+    }
+
+    private void checkWord(long offset) {
+        checkRange(offset, Long.BYTES);
+        Preconditions.checkArgument(offset % Long.BYTES == 0, "offset %s of an atomic is no multiple of 8", offset);
+    }
+
+    public byte[] read(long offset, long bytes) {
+        int length = checkRange(offset, bytes);
+        Function<Deadline, byte[]> throughLog =
+                deadline -> client.run(place, new Operation.Read(offset, length), Answer.Data.class, deadline).bytes();
+        int within = (int) (offset % Row.PAGE_BYTES);
+        if (within + length > Row.PAGE_BYTES) {
+            // A one-sided read of several pages could see half of a write.
+            return throughLog.apply(client.begin("reading " + what));
+        }
+        return reader.read(table -> {
+            byte[] row = table.get(Longs.toByteArray(offset / Row.PAGE_BYTES));
+            return row == null ? new byte[length] : Row.value(row).asSlice(within, length).toArray(ValueLayout.JAVA_BYTE);
+        }, throughLog);
+    }
+
+    public long readWord(long offset) {
+        checkWord(offset);
+        return MemorySegment.ofArray(read(offset, Long.BYTES)).get(WORD, 0);
+    }
+
+    public void write(long offset, MemorySegment from) {
+        checkRange(offset, from.byteSize());
+        run("writing ", new Operation.Write(offset, from.toArray(ValueLayout.JAVA_BYTE)));
+    }
+
+    public long fetchAndAdd(long offset, long addend) {
+        checkWord(offset);
+        return run("adding to ", new Operation.FetchAdd(offset, addend));
+    }
+
+    public long compareAndSwap(long offset, long expected, long desired) {
+        checkWord(offset);
+        return run("swapping in ", new Operation.CompareSwap(offset, expected, desired));
+    }
+
+    private long run(String verb, Operation operation) {
+        return client.run(place, operation, Answer.Value.class, client.begin(verb + what)).value();
+    }
+
+    public void close() {
+        client.close();
+        reader.close();
+    }
+}

@@ -1,0 +1,56 @@
+package io.leasehold.structures.internal.map;
+
+import io.leasehold.structures.MapOptions;
+import io.leasehold.structures.internal.map.state.MapCodecs;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// Where a map's entries are: in the memory that the handle changes itself, or behind a replicated log. Thread-safe.
+public interface MapStore<K, V> {
+    MapCodecs<K, V> codecs();
+
+    MapOptions options();
+
+    /// Time for backoff and timeouts, in nanoseconds.
+    LongSupplier clock();
+
+    /// Pauses the caller for a random time that doubles from `firstNanos` up to `limitNanos`.
+    void backOff(int doublings, long firstNanos, long limitNanos);
+
+    @Nullable V get(K key);
+
+    /// Carries out one operation.
+    ///
+    /// @param operation names it in messages
+    Change<V> run(String operation, K key, Change<V> change);
+
+    /// As [#run(String, Object, Change)].
+    Remapping<V> run(String operation, K key, Remapping<V> remapping);
+
+    /// Carries out changes together, in any order.
+    void run(Changes<K, V> changes);
+
+    /// Carries out up to [MapDriver#BATCH_KEYS] remappings together, in any order.
+    void runAll(String operation, List<K> keys, List<Remapping<V>> remappings);
+
+    long count();
+
+    /// Starts a scan, and returns the source of its groups; an empty one is the last.
+    Supplier<List<MapScan.Found<K, V>>> scan();
+
+    void close();
+
+    /// The changes of a batch from `from` to before `to`. A batch reuses this object, so that it allocates nothing.
+    final class Changes<K, V> {
+        public final List<K> keys = new ArrayList<>();
+        public final List<Change<V>> changes = new ArrayList<>();
+        public String operation = "";
+        public int from;
+        public int to;
+        /// Whether there may be more than [MapDriver#BATCH_KEYS], of which a failure may leave any undone.
+        public boolean isLoad;
+    }
+}

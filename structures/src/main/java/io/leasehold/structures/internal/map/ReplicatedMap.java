@@ -1,0 +1,269 @@
+package io.leasehold.structures.internal.map;
+
+import com.google.common.hash.Hashing;
+import io.leasehold.structures.AccessPath;
+import io.leasehold.structures.Codec;
+import io.leasehold.structures.MapOptions;
+import io.leasehold.structures.internal.handle.StructureCalls;
+import io.leasehold.structures.internal.map.state.MapCodecs;
+import io.leasehold.structures.internal.memory.Backoff;
+import io.leasehold.structures.internal.memory.RetryBudget;
+import io.leasehold.structures.internal.replicated.ClusterClient;
+import io.leasehold.structures.internal.replicated.Deadline;
+import io.leasehold.structures.internal.replicated.protocol.Answer;
+import io.leasehold.structures.internal.replicated.protocol.Edit;
+import io.leasehold.structures.internal.replicated.protocol.Operation;
+import io.leasehold.structures.internal.replicated.protocol.Place;
+import io.leasehold.structures.internal.replicated.protocol.Row;
+import io.leasehold.structures.internal.replicated.protocol.Structure;
+import io.leasehold.structures.internal.value.Stored;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.IntFunction;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/// A map behind the logs of one or more groups. Thread-safe.
+///
+/// A write that does not depend on the value is one edit. Any other reads the value, decides in the caller, and proposes an edit that
+/// applies only if the value still has those bytes.
+public final class ReplicatedMap<K, V> implements MapStore<K, V> {
+    private static final long BACKOFF_MIN_NANOS = 200_000;
+    private static final long BACKOFF_MAX_NANOS = 20_000_000;
+
+    private final ClusterClient client;
+    private final String what;
+    private final MapCodecs<K, V> codecs;
+    private final MapOptions options;
+    private final List<Partition> partitions;
+
+    private record Partition(Place place, ReplicaReader reader) {
+    }
+
+    /// An operation on one key, and the edit that it has come to.
+    private final class Step {
+        final byte[] key;
+        final Intent<V> intent;
+        @Nullable Edit edit;
+        boolean isDone;
+
+        Step(K key, Intent<V> intent) {
+            MemorySegment stored = intent.storedKey();
+            this.key = stored != null ? stored.toArray(ValueLayout.JAVA_BYTE) : encodeKey(key);
+            this.intent = intent;
+            if (isBlind() && intent instanceof Change<V> change) {
+                Edit.Condition condition = change.isEager() ? Edit.Condition.ALWAYS
+                        : change.changesPresent() ? Edit.Condition.PRESENT : Edit.Condition.ABSENT;
+                edit = edit(condition, Edit.NOTHING, change.hasValue(), change.readsValue());
+            }
+        }
+
+        boolean isBlind() {
+            return intent instanceof Change<V> change && change.writes() && !change.isConditional();
+        }
+
+        private Edit edit(Edit.Condition condition, byte[] digest, boolean writes, boolean wantsValue) {
+            return new Edit(key, condition, digest, writes ? Edit.Action.WRITE : Edit.Action.REMOVE,
+                    writes ? encode("value", codecs.values(), intent.value(), Edit.VALUE_BYTES_MAX) : Edit.NOTHING,
+                    Math.ceilDiv(intent.lifeNanos(), 1000), wantsValue);
+        }
+
+        void decide(@Nullable MemorySegment value) {
+            Intent.Action action = value == null ? intent.absent() : intent.present(value);
+            if (action == Intent.Action.KEEP) {
+                end();
+            } else {
+                edit = edit(value == null ? Edit.Condition.ABSENT : Edit.Condition.EQUAL,
+                        value == null ? Edit.NOTHING : Edit.digestOf(value), action == Intent.Action.WRITE, false);
+            }
+        }
+
+        void take(Answer.Outcome outcome) {
+            if (isBlind()) {
+                try {
+                    Intent.Action _ = outcome.wasPresent() ? intent.present(MemorySegment.ofArray(outcome.value())) : intent.absent();
+                } catch (RuntimeException e) {
+                    throw outcome.wasMet() ? Change.withoutPrevious(e) : e;
+                }
+            }
+            if (isBlind() || outcome.wasMet()) {
+                end();
+            }
+            edit = null;
+        }
+
+        private void end() {
+            isDone = true;
+            intent.done();
+        }
+    }
+
+    /// @param isOneSided false to read only through the log
+    public ReplicatedMap(ClusterClient client, Structure structure, MapCodecs<K, V> codecs, MapOptions options, AccessPath path,
+            boolean isOneSided) {
+        this.client = client;
+        this.codecs = codecs;
+        this.options = options;
+        String map = "map '" + structure.spec().name() + "'";
+        what = " of " + map;
+        // The partitions share the handle's bound on cached locations.
+        MapOptions each = options.withLocationCacheEntries(options.locationCacheEntries() / structure.places().size());
+        partitions = structure.places().stream()
+                .map(place -> new Partition(place, new ReplicaReader(client, place, map, each, path, isOneSided))).toList();
+    }
+
+    private byte[] encodeKey(K key) {
+        return encode("key", codecs.keys(), key, Edit.KEY_BYTES_MAX);
+    }
+
+    private static <T> byte[] encode(String role, Codec<T> codec, T value, int limit) {
+        Edit.checkLength(role, codec.encodedBytes(value), limit);
+        return StructureCalls.encode(codec, value);
+    }
+
+    private Partition partitionOf(byte[] key) {
+        return partitions.get(partitions.size() == 1 ? 0
+                : Math.floorMod(Hashing.murmur3_32_fixed().hashBytes(key).asInt(), partitions.size()));
+    }
+
+    @Override
+    public MapCodecs<K, V> codecs() {
+        return codecs;
+    }
+
+    @Override
+    public MapOptions options() {
+        return options;
+    }
+
+    @Override
+    public LongSupplier clock() {
+        return client.clock();
+    }
+
+    @Override
+    public void backOff(int doublings, long firstNanos, long limitNanos) {
+        LockSupport.parkNanos(Backoff.nanos(client.random(), doublings, firstNanos, limitNanos));
+    }
+
+    @Override
+    public @Nullable V get(K key) {
+        byte[] bytes = encodeKey(key);
+        MemorySegment value = partitionOf(bytes).reader.get(bytes);
+        return value == null ? null : codecs.values().decode(value);
+    }
+
+    @Override
+    public Change<V> run(String operation, K key, Change<V> change) {
+        runAll(operation, List.of(key), i -> change);
+        return change;
+    }
+
+    @Override
+    public Remapping<V> run(String operation, K key, Remapping<V> remapping) {
+        runAll(operation, List.of(key), i -> remapping);
+        return remapping;
+    }
+
+    @Override
+    public void run(Changes<K, V> some) {
+        runAll(some.operation, some.keys.subList(some.from, some.to), i -> some.changes.get(some.from + i));
+    }
+
+    @Override
+    public void runAll(String operation, List<K> keys, List<Remapping<V>> remappings) {
+        runAll(operation, keys, remappings::get);
+    }
+
+    private void runAll(String operation, List<K> keys, IntFunction<Intent<V>> intents) {
+        Deadline deadline = client.begin(operation + what);
+        // Partitions are equal by identity, since their readers are.
+        Map<Partition, List<Step>> steps = IntStream.range(0, keys.size()).mapToObj(i -> new Step(keys.get(i), intents.apply(i)))
+                .collect(Collectors.groupingBy(step -> partitionOf(step.key)));
+        steps.forEach((partition, some) -> runAll(partition, some, deadline));
+    }
+
+    private void runAll(Partition partition, List<Step> steps, Deadline deadline) {
+        RetryBudget budget = null;
+        List<Step> open = steps;
+        for (int losses = 0;; losses++) {
+            decide(partition, open.stream().filter(step -> step.edit == null).toList());
+            propose(partition, open.stream().filter(step -> !step.isDone).toList(), deadline);
+            open = open.stream().filter(step -> !step.isDone).toList();
+            if (open.isEmpty()) {
+                return;
+            }
+            budget = budget != null ? budget : new RetryBudget(clock(), deadline.what(), Duration.ofNanos(deadline.remainingNanos()));
+            budget.lostRace();
+            backOff(losses, BACKOFF_MIN_NANOS, BACKOFF_MAX_NANOS);
+        }
+    }
+
+    private void decide(Partition partition, List<Step> steps) {
+        if (steps.size() == 1) {
+            steps.getFirst().decide(partition.reader.get(steps.getFirst().key));
+        } else if (!steps.isEmpty()) {
+            List<@Nullable MemorySegment> values = partition.reader.getAll(steps.stream().map(step -> step.key).toList());
+            for (int i = 0; i < steps.size(); i++) {
+                steps.get(i).decide(values.get(i));
+            }
+        }
+    }
+
+    private void propose(Partition partition, List<Step> steps, Deadline deadline) {
+        List<Edit> edits = steps.stream().map(step -> Objects.requireNonNull(step.edit)).toList();
+        int done = 0;
+        while (done < steps.size()) {
+            List<Edit> some = Operation.firstBatch(edits.subList(done, edits.size()), edit -> edit.key().length + edit.value().length);
+            RuntimeException failure = null;
+            for (Answer.Outcome outcome : client.run(partition.place, new Operation.Edits(some), Answer.Edited.class, deadline).outcomes()) {
+                try {
+                    steps.get(done++).take(outcome);
+                } catch (RuntimeException e) {
+                    failure = MapDriver.joined(failure, e);
+                }
+            }
+            if (failure != null) {
+                throw failure;
+            }
+        }
+    }
+
+    @Override
+    public long count() {
+        return partitions.stream().mapToLong(partition -> partition.reader.count()).sum();
+    }
+
+    @Override
+    public Supplier<List<MapScan.Found<K, V>>> scan() {
+        Deque<Supplier<List<MapScan.Found<byte[], byte[]>>>> scans =
+                partitions.stream().map(partition -> partition.reader.scan()).collect(Collectors.toCollection(ArrayDeque::new));
+        return () -> {
+            while (!scans.isEmpty()) {
+                List<MapScan.Found<byte[], byte[]>> group = scans.getFirst().get();
+                if (!group.isEmpty()) {
+                    return group.stream().map(found -> new MapScan.Found<>(Stored.read(codecs.keys(), found.key().bytes()),
+                            Stored.read(codecs.values(), Row.value(found.value().value())))).toList();
+                }
+                scans.removeFirst();
+            }
+            return List.of();
+        };
+    }
+
+    @Override
+    public void close() {
+        client.close();
+        partitions.forEach(partition -> partition.reader.close());
+    }
+}

@@ -1,0 +1,141 @@
+package io.leasehold.structures.internal.queue;
+
+import io.leasehold.structures.internal.handle.Calls;
+import io.leasehold.structures.internal.handle.Handle;
+import io.leasehold.structures.internal.memory.RetryBudget;
+import io.leasehold.structures.internal.queue.layout.ElementPlace;
+import io.leasehold.structures.internal.queue.layout.QueueShape;
+import io.leasehold.structures.internal.queue.layout.QueueSlot;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/// A queue whose handle changes the slots in remote memory itself, or has the node do the same by calls. Thread-safe.
+public final class DirectQueue<E> implements QueueStore<E> {
+    private final Calls<QueueEngine<E>> calls;
+    private final Duration timeout;
+
+    public DirectQueue(Calls<QueueEngine<E>> calls, Duration timeout) {
+        this.calls = calls;
+        this.timeout = timeout;
+    }
+
+    @Override
+    public QueueShape shape() {
+        return calls.handle().engine().shape();
+    }
+
+    @Override
+    public LongSupplier clock() {
+        return calls.handle().engine().memory().clock();
+    }
+
+    @Override
+    public RetryBudget budget(String operation) {
+        return calls.handle().engine().scan().budget(operation);
+    }
+
+    @Override
+    public Blocking<E> consumers() {
+        return Blocking.forElements(calls);
+    }
+
+    @Override
+    public Blocking<E> producers() {
+        return Blocking.forRoom(calls, timeout);
+    }
+
+    @Override
+    public boolean put(List<E> elements, AtomicInteger published, boolean waits) {
+        return calls.onHandle(handle -> handle.call(waits, queue -> queue.put(elements, published)));
+    }
+
+    @Override
+    public Taker<E> taker() {
+        return new Taker<>() {
+            /// Once a call has elements, it must not move on to a re-created queue.
+            private @Nullable Handle<QueueEngine<E>> source;
+
+            @Override
+            public boolean take(int most, boolean waits, List<Taken<E>> harvest) {
+                return Objects.<Calls<QueueEngine<E>>>requireNonNullElse(source, calls).onHandle(handle -> {
+                    try {
+                        return handle.call(waits, queue -> queue.take(most, harvest));
+                    } finally {
+                        source = harvest.isEmpty() ? source : handle;
+                    }
+                });
+            }
+
+            @Override
+            public Claim claimOn(Taken<E> element) {
+                return new SlotClaim<>(Objects.requireNonNull(source), element.inQueue());
+            }
+
+            @Override
+            public void acknowledge(List<Taken<E>> elements) {
+                Objects.requireNonNull(source).run(queue -> queue.scan().takeAll(elements.stream().map(Taken::inQueue).toList()));
+            }
+        };
+    }
+
+    private static final class SlotClaim<E> implements Claim {
+        private final Handle<QueueEngine<E>> queue;
+        private ElementPlace place;
+
+        SlotClaim(Handle<QueueEngine<E>> queue, ElementPlace place) {
+            this.queue = queue;
+            this.place = place;
+        }
+
+        @Override
+        public boolean acknowledge() {
+            return change(QueueSlot.TAKEN);
+        }
+
+        @Override
+        public boolean release() {
+            return change(QueueSlot.RELEASED);
+        }
+
+        @Override
+        public boolean renew() {
+            return change(QueueSlot.CLAIMED);
+        }
+
+        private boolean change(int state) {
+            long hold = QueueSlot.hold(state, 1, queue.engine().nextTag());
+            boolean isMine = queue.call(engine -> engine.scan().change(place, hold));
+            place = isMine ? place.heldBy(hold) : place;
+            return isMine;
+        }
+    }
+
+    @Override
+    public @Nullable E peek() {
+        return calls.call(queue -> queue.scan().peek());
+    }
+
+    @Override
+    public long count() {
+        return calls.call(queue -> queue.scan().count());
+    }
+
+    @Override
+    public boolean isEmpty() {
+        return calls.call(queue -> queue.scan().isEmpty());
+    }
+
+    @Override
+    public Cursor<E> cursor() {
+        return new QueueIterator<>(calls);
+    }
+
+    @Override
+    public void close() {
+        calls.close();
+    }
+}

@@ -1,0 +1,236 @@
+package io.leasehold.structures.internal.queue;
+
+import com.google.common.base.Preconditions;
+import io.leasehold.structures.Codec;
+import io.leasehold.structures.DeliveryMode;
+import io.leasehold.structures.QueueOptions;
+import io.leasehold.structures.internal.handle.StructureCalls;
+import io.leasehold.structures.internal.memory.Durations;
+import io.leasehold.structures.internal.memory.RetryBudget;
+import io.leasehold.structures.internal.queue.layout.QueueShape;
+import io.leasehold.structures.internal.replicated.ClusterClient;
+import io.leasehold.structures.internal.replicated.protocol.Answer;
+import io.leasehold.structures.internal.replicated.protocol.Edit;
+import io.leasehold.structures.internal.replicated.protocol.Operation;
+import io.leasehold.structures.internal.replicated.protocol.Place;
+import io.leasehold.structures.internal.replicated.protocol.Spec;
+import io.leasehold.structures.internal.replicated.protocol.Structure;
+import io.leasehold.structures.internal.value.Stored;
+import java.lang.foreign.MemorySegment;
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.NoSuchElementException;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/// A queue behind a group's log, through which all its operations go. Thread-safe.
+public final class ReplicatedQueue<E> implements QueueStore<E> {
+    private static final int PAGE_ELEMENTS = 256;
+
+    private final ClusterClient client;
+    private final Place place;
+    private final String what;
+    private final Codec<E> codec;
+    private final QueueShape shape;
+    private final Duration timeout;
+
+    /// @param isStrict whether the queue must have been created with the capacity and the delivery of `options`
+    public ReplicatedQueue(ClusterClient client, Structure structure, Codec<E> codec, QueueOptions options, boolean isStrict) {
+        Spec spec = structure.spec();
+        QueueOptions bounded = options.withCapacity(Math.toIntExact(spec.capacity()));
+        shape = QueueShape.of(spec.visibilityMicros() == 0
+                ? QueueOptions.bounded(bounded.capacity()).withSlotsPerSegment(options.slotsPerSegment())
+                        .withVisibility(options.visibility())
+                : bounded.acknowledged(Duration.of(spec.visibilityMicros(), ChronoUnit.MICROS)), codec);
+        if (isStrict && !spec.equals(specOf(spec.name(), options, codec))) {
+            shape.requireSame(spec.name(), QueueShape.of(options, codec));
+        }
+        this.client = client;
+        this.codec = codec;
+        timeout = options.timeout();
+        place = structure.places().getFirst();
+        what = " of queue '" + spec.name() + "'";
+    }
+
+    /// What a new queue with these options is.
+    public static Spec specOf(String name, QueueOptions options, Codec<?> codec) {
+        return new Spec(Spec.Kind.QUEUE, name, List.of(codec.name()), options.capacity(),
+                options.delivery() == DeliveryMode.ACKNOWLEDGED ? TimeUnit.MICROSECONDS.convert(options.visibility()) : 0);
+    }
+
+    @Override
+    public QueueShape shape() {
+        return shape;
+    }
+
+    @Override
+    public LongSupplier clock() {
+        return client.clock();
+    }
+
+    @Override
+    public RetryBudget budget(String operation) {
+        return new RetryBudget(clock(), operation + what, timeout);
+    }
+
+    @Override
+    public Blocking<E> consumers() {
+        return Blocking.parking(clock(), () -> client.await(place, false), Long.MAX_VALUE);
+    }
+
+    @Override
+    public Blocking<E> producers() {
+        return Blocking.parking(clock(), () -> client.await(place, true), Durations.nanos(timeout));
+    }
+
+    private long number(String name, Operation operation, boolean waits) {
+        return client.run(place, operation, Answer.Value.class, client.begin(name + what).waiting(waits)).value();
+    }
+
+    private Answer.Elements elements(String name, Operation operation, boolean waits) {
+        return client.run(place, operation, Answer.Elements.class, client.begin(name + what).waiting(waits));
+    }
+
+    @Override
+    public boolean put(List<E> elements, AtomicInteger published, boolean waits) {
+        elements.forEach(element -> Edit.checkLength("element", codec.encodedBytes(element), Edit.VALUE_BYTES_MAX));
+        int put = 1;
+        // A command that puts only some has met the end of the queue or of the memory, and the next one tells which.
+        while (put > 0 && published.get() < elements.size()) {
+            List<byte[]> some = Operation.firstBatch(elements.subList(published.get(), elements.size()), codec::encodedBytes).stream()
+                    .map(element -> StructureCalls.encode(codec, element)).toList();
+            put = (int) number("put", new Operation.Put(some), waits);
+            published.addAndGet(put);
+        }
+        return published.get() == elements.size();
+    }
+
+    @Override
+    public Taker<E> taker() {
+        IdentityHashMap<Taken<E>, LogClaim> claims = new IdentityHashMap<>();
+        return new Taker<>() {
+            @Override
+            public boolean take(int most, boolean waits, List<Taken<E>> harvest) {
+                Answer.Elements answer = elements("take", new Operation.Take(most), waits);
+                for (Answer.Element element : answer.elements()) {
+                    Taken<E> taken = decode(element);
+                    claims.put(taken, new LogClaim(answer.receipt(), element.id()));
+                    harvest.add(taken);
+                }
+                return answer.isLast();
+            }
+
+            @Override
+            public LogClaim claimOn(Taken<E> element) {
+                return Objects.requireNonNull(claims.get(element));
+            }
+
+            @Override
+            public void acknowledge(List<Taken<E>> elements) {
+                elements.stream().map(this::claimOn)
+                        .collect(Collectors.groupingBy(claim -> claim.receipt, Collectors.mapping(claim -> claim.id, Collectors.toList())))
+                        .forEach((receipt, ids) -> number("acknowledge", new Operation.Acknowledge(receipt, ids), true));
+            }
+        };
+    }
+
+    private Taken<E> decode(Answer.Element element) {
+        try {
+            return new Taken<>(codec.decode(MemorySegment.ofArray(element.bytes())), null, null);
+        } catch (RuntimeException e) {
+            return new Taken<>(null, e, null);
+        }
+    }
+
+    private final class LogClaim implements Claim {
+        final long receipt;
+        final long id;
+
+        LogClaim(long receipt, long id) {
+            this.receipt = receipt;
+            this.id = id;
+        }
+
+        @Override
+        public boolean acknowledge() {
+            return number("acknowledge", new Operation.Acknowledge(receipt, List.of(id)), true) > 0;
+        }
+
+        @Override
+        public boolean release() {
+            return number("release", new Operation.Release(receipt, id), true) > 0;
+        }
+
+        @Override
+        public boolean renew() {
+            return number("renew", new Operation.Renew(receipt, id), true) > 0;
+        }
+    }
+
+    @Override
+    public @Nullable E peek() {
+        List<Answer.Element> first = elements("peek", new Operation.Browse(-1, 1), true).elements();
+        return first.isEmpty() ? null : decode(first.getFirst()).get();
+    }
+
+    @Override
+    public long count() {
+        return number("size", new Operation.Count(), true);
+    }
+
+    @Override
+    public boolean isEmpty() {
+        return count() == 0;
+    }
+
+    @Override
+    public Cursor<E> cursor() {
+        return new Cursor<>() {
+            private final Deque<Answer.Element> ahead = new ArrayDeque<>();
+            private long last = -1;
+            private boolean isAtEnd;
+            private boolean mayRemove;
+
+            @Override
+            public boolean hasNext() {
+                if (ahead.isEmpty() && !isAtEnd) {
+                    Answer.Elements page = elements("iteration", new Operation.Browse(last, PAGE_ELEMENTS), true);
+                    ahead.addAll(page.elements());
+                    isAtEnd = page.isLast();
+                }
+                return !ahead.isEmpty();
+            }
+
+            @Override
+            public Stored<E> nextStored() {
+                if (!hasNext()) {
+                    throw new NoSuchElementException();
+                }
+                Answer.Element element = ahead.remove();
+                last = element.id();
+                mayRemove = true;
+                return Stored.read(codec, MemorySegment.ofArray(element.bytes()));
+            }
+
+            @Override
+            public boolean removeLast() {
+                Preconditions.checkState(mayRemove, "next() has not been called, or its element has been removed");
+                mayRemove = false;
+                return number("remove", new Operation.Remove(last), true) > 0;
+            }
+        };
+    }
+
+    @Override
+    public void close() {
+        client.close();
+    }
+}

@@ -1,0 +1,207 @@
+package io.leasehold.structures.internal.replicated;
+
+import com.google.common.util.concurrent.Uninterruptibles;
+import io.leasehold.lease.CapacityException;
+import io.leasehold.lease.LeaseException;
+import io.leasehold.lease.NoSuchNameException;
+import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.lease.Session;
+import io.leasehold.structures.internal.memory.Durations;
+import io.leasehold.structures.internal.memory.leased.SystemSources;
+import io.leasehold.structures.internal.replicated.protocol.Answer;
+import io.leasehold.structures.internal.replicated.protocol.Command;
+import io.leasehold.structures.internal.replicated.protocol.Operation;
+import io.leasehold.structures.internal.replicated.protocol.Place;
+import io.leasehold.structures.internal.replicated.protocol.Request;
+import io.leasehold.structures.internal.replicated.protocol.Response;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.Deque;
+import java.util.Map;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.concurrent.Semaphore;
+import java.util.function.LongSupplier;
+import java.util.random.RandomGenerator;
+
+/// Runs operations at the leaders of a durable cluster, each exactly once unless it fails in doubt. Thread-safe.
+public final class ClusterClient {
+    /// The most commands that a handle has in flight. Each lane costs its groups one kept answer.
+    private static final int LANES_MAX = 256;
+    private static final Duration AWAIT_TIMEOUT = Duration.ofMillis(2500);
+
+    private final Peers peers;
+    private final Duration timeout;
+    private final LongSupplier clock;
+    private final RandomGenerator random;
+    private final Semaphore lanesLeft = new Semaphore(LANES_MAX);
+    private final Deque<Lane> idle = new ConcurrentLinkedDeque<>();
+    private final Map<Integer, Contact> contacts = new ConcurrentHashMap<>();
+    private volatile boolean isClosed;
+
+    /// The node that responded for a group last, and the time of the log that it told.
+    private record Contact(int leader, long timeMicros) {
+        static final Contact NONE = new Contact(-1, 0);
+    }
+
+    private static final class Lane {
+        final UUID id;
+        long sequence;
+
+        Lane(UUID id) {
+            this.id = id;
+        }
+    }
+
+    /// A response, and the node that gave it.
+    public record Reply(int node, Response response) {
+    }
+
+    /// @param random must differ between clients, since it names their lanes
+    public ClusterClient(Peers peers, Duration timeout, LongSupplier clock, RandomGenerator random) {
+        this.peers = peers;
+        this.timeout = timeout;
+        this.clock = clock;
+        this.random = random;
+    }
+
+    /// A client of the cluster that a program's session leads to.
+    public static ClusterClient of(Session session, Duration timeout) {
+        return new ClusterClient(new Peers(Peers.Seeds.of(session), SystemSources.NANOS), timeout, SystemSources.NANOS,
+                new SecureRandom());
+    }
+
+    public Peers peers() {
+        return peers;
+    }
+
+    public LongSupplier clock() {
+        return clock;
+    }
+
+    public RandomGenerator random() {
+        return random;
+    }
+
+    /// Starts the timeout of an operation.
+    public Deadline begin(String what) {
+        requireOpen();
+        return new Deadline(what, clock, clock.getAsLong(), Durations.nanos(timeout), true);
+    }
+
+    public void requireOpen() {
+        if (isClosed) {
+            throw new IllegalStateException("the handle of the replicated structure is closed");
+        }
+    }
+
+    /// Runs an operation on the catalogue, and learns the layout from its answer.
+    public Answer.Listing onCatalogue(Operation.OnCatalogue operation, Deadline deadline) {
+        Answer.Listing listing = run(Place.CATALOGUE, operation, Answer.Listing.class, deadline);
+        if (peers.cluster() == 0) {
+            peers.bindTo(listing.layout().cluster());
+        }
+        peers.learn(listing.layout());
+        return listing;
+    }
+
+    /// Runs an operation.
+    ///
+    /// @throws OutcomeUnknownException if no leader has responded in time, and one may have logged it
+    /// @throws NodeUnavailableException if no leader has responded in time, and none has
+    public <A extends Answer> A run(Place place, Operation operation, Class<A> expected, Deadline deadline) {
+        if (operation.isQuery()) {
+            Request.Body query = new Request.Propose(Command.repeatable(place.slot(), operation));
+            return expect(ask(place.group(), query, deadline).response().answer(), expected, deadline);
+        }
+        if (!Uninterruptibles.tryAcquireUninterruptibly(lanesLeft, Duration.ofNanos(deadline.remainingNanos()))) {
+            throw NodeUnavailableException.of(deadline.what() + " waited for the handle's other operations until its timeout, and had no"
+                    + " effect; try again", null);
+        }
+        Lane lane = Objects.requireNonNullElseGet(idle.pollFirst(), () -> new Lane(new UUID(random.nextLong(), random.nextLong())));
+        try {
+            return expect(runOnce(lane, place, operation, deadline), expected, deadline);
+        } finally {
+            idle.addFirst(lane);
+            lanesLeft.release();
+        }
+    }
+
+    private Answer runOnce(Lane lane, Place place, Operation operation, Deadline deadline) {
+        lane.sequence++;
+        LeaderSearch search = search(place.group(), true, deadline);
+        while (true) {
+            Command command = new Command(lane.id, lane.sequence, contact(place.group()).timeMicros, place.slot(), operation);
+            Answer answer = send(place.group(), search, new Request.Propose(command)).response().answer();
+            if (!(answer instanceof Answer.Forgotten)) {
+                return answer;
+            }
+            if (search.isInDoubt()) {
+                throw search.inDoubt("the group has forgotten this client since", null);
+            }
+        }
+    }
+
+    /// Sends a request that changes nothing to the leader of `group`.
+    public Reply ask(int group, Request.Body body, Deadline deadline) {
+        return send(group, search(group, false, deadline), body);
+    }
+
+    private Contact contact(int group) {
+        return contacts.getOrDefault(group, Contact.NONE);
+    }
+
+    private LeaderSearch search(int group, boolean changes, Deadline deadline) {
+        return new LeaderSearch(peers, group, contact(group).leader, changes, deadline, random);
+    }
+
+    private Reply send(int group, LeaderSearch search, Request.Body body) {
+        try {
+            Response response = search.send(body);
+            contacts.put(group, new Contact(search.node(), Math.max(response.timeMicros(), contact(group).timeMicros)));
+            return new Reply(search.node(), response);
+        } catch (LeaseException e) {
+            // Otherwise callers with short timeouts would spend all of them on a silent node, again and again.
+            contacts.put(group, new Contact(-1, contact(group).timeMicros));
+            throw e;
+        }
+    }
+
+    /// Returns the answer as it is expected, or throws the refusal that it is.
+    public static <A extends Answer> A expect(Answer answer, Class<A> expected, Deadline deadline) {
+        return switch (answer) {
+            case Answer.Missing(String detail) -> throw NoSuchNameException.of(deadline.what() + ": " + detail, null);
+            case Answer.Invalid(String detail) -> throw new IllegalArgumentException(detail);
+            case Answer.Full _ -> throw CapacityException.of(deadline.what() + ": replicated structures may fill half of a node's memory,"
+                    + " and a node that holds this one has reached that; remove data, or start the nodes with more --memory");
+            default -> expected.cast(answer);
+        };
+    }
+
+    /// Waits at the leader until a queue may have an element, or room. It completes early if that node fails or ceases to lead.
+    public CompletableFuture<?> await(Place place, boolean forRoom) {
+        CompletableFuture<?> over = new CompletableFuture<>();
+        byte[] request = new Request(peers.cluster(), place.group(), new Request.Await(place.slot(), forRoom)).encode();
+        Thread.ofVirtual().name("leasehold-await").start(() -> {
+            try {
+                int leader = contact(place.group()).leader;
+                Answer answer;
+                do {
+                    answer = peers.call(leader, request, AWAIT_TIMEOUT).answer();
+                } while (!over.isDone() && answer instanceof Answer.Value(long isReady) && isReady == 0);
+                over.complete(null);
+            } catch (RuntimeException e) {
+                over.completeExceptionally(e);
+            }
+        });
+        return over;
+    }
+
+    /// Refuses further operations. The sessions belong to the program's.
+    public void close() {
+        isClosed = true;
+    }
+}

@@ -1,0 +1,120 @@
+package io.leasehold.structures.internal.replicated;
+
+import com.google.common.util.concurrent.Uninterruptibles;
+import io.leasehold.lease.LeaseException;
+import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.lease.OutcomeUnknownException;
+import io.leasehold.structures.internal.memory.Backoff;
+import io.leasehold.structures.internal.replicated.protocol.Answer;
+import io.leasehold.structures.internal.replicated.protocol.Place;
+import io.leasehold.structures.internal.replicated.protocol.Request;
+import io.leasehold.structures.internal.replicated.protocol.Response;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/// One request on its way to a group's leader, through fail-overs. Not thread-safe.
+final class LeaderSearch {
+    /// A node that takes longer is probably paused or cut off, and another one leads by then. It grows with each timeout.
+    private static final long ATTEMPT_NANOS = TimeUnit.MILLISECONDS.toNanos(1500);
+    /// An attempt has so much longer for each byte: 10 MB a second.
+    private static final long NANOS_PER_BYTE = 100;
+    private static final long PAUSE_MIN_NANOS = 2_000_000;
+    private static final long PAUSE_MAX_NANOS = 40_000_000;
+    private static final int ROUNDS_PER_LAYOUT = 8;
+    /// A caller that does not wait still gets time to connect.
+    private static final long IMPATIENT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+    private static final Duration DESCRIBE_TIMEOUT = Duration.ofMillis(300);
+
+    private final Peers peers;
+    private final int group;
+    private final Deadline deadline;
+    private final RandomGenerator random;
+    private final boolean changes;
+    private final Set<Integer> tried = new HashSet<>();
+    private long attemptNanos = ATTEMPT_NANOS;
+    private int node;
+    private int rounds;
+    private boolean isInDoubt;
+    private String obstacle = "no node leads it";
+
+    /// @param leader the node to ask first, or -1
+    /// @param changes whether the request may change anything
+    LeaderSearch(Peers peers, int group, int leader, boolean changes, Deadline deadline, RandomGenerator random) {
+        this.peers = peers;
+        this.group = group;
+        this.changes = changes;
+        this.deadline = deadline;
+        this.random = random;
+        node = leader >= 0 ? leader : next(-1);
+    }
+
+    /// The node that was asked last.
+    int node() {
+        return node;
+    }
+
+    /// Whether an attempt may have taken effect without its response.
+    boolean isInDoubt() {
+        return isInDoubt;
+    }
+
+    /// Sends the request until a leader responds.
+    Response send(Request.Body body) {
+        byte[] request = new Request(peers.cluster(), group, body).encode();
+        while (true) {
+            int hint = -1;
+            long startNanos = deadline.elapsedNanos();
+            long limitNanos = attemptNanos + NANOS_PER_BYTE * request.length;
+            try {
+                Response response = peers.call(node, request, Duration.ofNanos(Math.clamp(deadline.remainingNanos(), 1, limitNanos)));
+                switch (response.answer()) {
+                    case Answer.NotLeader(int leader) -> hint = leader;
+                    case Answer.Unsure _ -> isInDoubt = changes;
+                    default -> {
+                        return response;
+                    }
+                }
+            } catch (NodeUnavailableException | OutcomeUnknownException e) {
+                isInDoubt |= changes && e.effect() == LeaseException.Effect.UNKNOWN;
+                obstacle = String.valueOf(e.getMessage());
+                attemptNanos += deadline.elapsedNanos() - startNanos >= limitNanos ? attemptNanos / 2 : 0;
+            } catch (RuntimeException e) {
+                throw isInDoubt ? inDoubt(String.valueOf(e.getMessage()), e) : e;
+            }
+            tried.add(node);
+            node = next(hint);
+        }
+    }
+
+    private int next(int hint) {
+        if (deadline.remainingNanos() <= 0 || (!deadline.waits() && !isInDoubt && deadline.elapsedNanos() > IMPATIENT_NANOS)) {
+            String detail = "no leader with a majority responded in " + deadline.elapsedNanos() / 1_000_000 + " ms (" + obstacle + ")";
+            throw isInDoubt ? inDoubt(detail, null)
+                    : NodeUnavailableException.of(deadline.what() + ": " + detail + "; the operation had no effect, so try again", null);
+        }
+        if (hint >= 0 && !tried.contains(hint) && peers.holders(group).contains(hint)) {
+            return hint;
+        }
+        List<Integer> untried = peers.holders(group).stream().filter(holder -> !tried.contains(holder)).toList();
+        if (!untried.isEmpty()) {
+            return untried.get(random.nextInt(untried.size()));
+        }
+        // The group may have moved to nodes that this client has not heard of.
+        if (++rounds % ROUNDS_PER_LAYOUT == 0 || (hint >= 0 && !peers.holders(group).contains(hint))) {
+            List<Integer> members = peers.holders(Place.CATALOGUE.group());
+            peers.describe(members.get(random.nextInt(members.size())), DESCRIBE_TIMEOUT);
+        }
+        Uninterruptibles.sleepUninterruptibly(Duration.ofNanos(Backoff.nanos(random, rounds - 1, PAUSE_MIN_NANOS, PAUSE_MAX_NANOS)));
+        tried.clear();
+        return next(-1);
+    }
+
+    OutcomeUnknownException inDoubt(String detail, @Nullable Throwable cause) {
+        return OutcomeUnknownException.of(deadline.what() + " was sent and may take effect, but " + detail, cause);
+    }
+}

@@ -1,0 +1,125 @@
+package io.leasehold.structures.internal.replicated;
+
+import io.leasehold.lease.CapacityException;
+import io.leasehold.lease.LeaseException;
+import io.leasehold.lease.LeaseExpiredException;
+import io.leasehold.lease.NoSuchNameException;
+import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.lease.Session;
+import io.leasehold.structures.internal.replicated.protocol.Answer;
+import io.leasehold.structures.internal.replicated.protocol.Layout;
+import io.leasehold.structures.internal.replicated.protocol.Request;
+import io.leasehold.structures.internal.replicated.protocol.Response;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.IntFunction;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/// What a client or a node knows of a durable cluster, and its calls to single nodes. Thread-safe.
+public final class Peers {
+    private static final Duration CONNECT_WAIT = Duration.ofMillis(300);
+
+    private final Seeds seeds;
+    private final Links links;
+    private final AtomicReference<Layout> layout = new AtomicReference<>(Layout.UNFOUNDED);
+    private volatile long cluster;
+
+    /// The nodes that are known without the catalogue. Their addresses come first, because a client may reach a node by another address
+    /// than its peers do.
+    ///
+    /// @param session opens further sessions at the addresses in the catalogue
+    public record Seeds(Session session, Supplier<List<Integer>> nodes, IntFunction<Session> connect) {
+        /// The nodes of a program's session.
+        public static Seeds of(Session session) {
+            return new Seeds(session, session::nodes, node -> session.successor(Duration.ZERO).on(node));
+        }
+    }
+
+    public Peers(Seeds seeds, LongSupplier clock) {
+        this.seeds = seeds;
+        links = new Links(this::routes, clock);
+    }
+
+    private List<Supplier<Session>> routes(int node) {
+        List<Supplier<Session>> routes = new ArrayList<>();
+        if (seeds.nodes.get().contains(node)) {
+            routes.add(() -> seeds.connect.apply(node));
+        }
+        layout().member(node).ifPresent(member -> routes.add(() -> seeds.session.companion(member.address())));
+        return routes;
+    }
+
+    /// The newest layout that it has seen.
+    public Layout layout() {
+        return Objects.requireNonNull(layout.get());
+    }
+
+    /// The id of the cluster; 0 while it is unknown.
+    public long cluster() {
+        return cluster;
+    }
+
+    /// Reaches only nodes of that cluster from now on.
+    public void bindTo(long id) {
+        cluster = id;
+    }
+
+    /// Keeps a layout if it is newer, and of the same cluster.
+    public void learn(Layout other) {
+        if (other.cluster() != 0 && other.cluster() == cluster) {
+            layout.updateAndGet(known -> other.version() > known.version() ? other : known);
+        }
+    }
+
+    /// The nodes that may lead a group.
+    public List<Integer> holders(int group) {
+        List<Integer> listed = layout().holders(group);
+        return listed.isEmpty() ? seeds.nodes.get() : listed;
+    }
+
+    /// The link to a node; see [Links#to].
+    public Links.Link link(int node) {
+        return links.to(node, CONNECT_WAIT);
+    }
+
+    /// Makes one call.
+    ///
+    /// @throws OutcomeUnknownException if the request was sent, and its response was lost
+    /// @throws NodeUnavailableException if it was not sent, or the node belongs to another cluster
+    public Response call(int node, byte[] request, Duration timeout) {
+        Links.Link link = link(node);
+        Response response;
+        try {
+            response = Response.decode(link.caller().callAndWait(Request.PROVIDER, request, true, timeout));
+        } catch (IllegalStateException | LeaseExpiredException | NoSuchNameException | CapacityException e) {
+            // These speak of the link, and not of the structure.
+            throw NodeUnavailableException.of("node " + node + ": " + e.getMessage(), e);
+        }
+        if (response.answer() instanceof Answer.OtherCluster) {
+            links.reject(node);
+            throw NodeUnavailableException.of("node " + node + " belongs to another cluster", null);
+        }
+        return response;
+    }
+
+    /// Asks a node of any cluster what it knows, and learns from that.
+    ///
+    /// @return empty if it does not respond within about `timeout`
+    public Optional<Answer.Status> describe(int node, Duration timeout) {
+        try {
+            links.to(node, timeout);
+            if (call(node, new Request(0, 0, new Request.Describe()).encode(), timeout).answer() instanceof Answer.Status status) {
+                learn(status.layout());
+                return Optional.of(status);
+            }
+            return Optional.empty();
+        } catch (LeaseException _) {
+            return Optional.empty();
+        }
+    }
+}

@@ -1,0 +1,140 @@
+package io.leasehold.structures.internal.replicated.protocol;
+
+import java.util.List;
+import java.util.Optional;
+
+/// The result of a [Request], or why there is none yet.
+@SuppressWarnings("ArrayRecordComponent") // Values have up to 64 MiB, so they are not copied; no code compares answers.
+public sealed interface Answer {
+    /// The node does not lead the group, and has not proposed the command.
+    ///
+    /// @param leader the node that seems to; -1 if there is none
+    record NotLeader(int leader) implements Answer {
+    }
+
+    /// The node proposed the command, and lost its leadership before it learned the result.
+    record Unsure() implements Answer {
+    }
+
+    /// The group has forgotten lanes that were used after the time that the command has seen, and so did not run it.
+    record Forgotten() implements Answer {
+    }
+
+    /// The node belongs to another cluster.
+    record OtherCluster() implements Answer {
+    }
+
+    /// The structure or name does not exist.
+    record Missing(String detail) implements Answer {
+    }
+
+    /// A replica has no room for the operation, which changed nothing.
+    record Full() implements Answer {
+    }
+
+    /// The operation makes no sense, and changed nothing.
+    record Invalid(String detail) implements Answer {
+    }
+
+    /// A number.
+    record Value(long value) implements Answer {
+    }
+
+    /// Bytes.
+    record Data(byte[] bytes) implements Answer {
+    }
+
+    /// The outcomes of the first edits, at least one. The others were not applied.
+    record Edited(List<Outcome> outcomes) implements Answer {
+    }
+
+    /// What an edit found.
+    ///
+    /// @param value the value before the edit, if there was one and the edit wants it
+    record Outcome(boolean wasPresent, boolean wasMet, byte[] value) {
+    }
+
+    /// Elements of a queue, in order.
+    ///
+    /// @param receipt names their claim: the position in the log at which they were taken
+    /// @param isLast whether nothing waits behind them
+    record Elements(List<Element> elements, long receipt, boolean isLast) implements Answer {
+    }
+
+    /// An element, with an id that grows in the order of the queue.
+    record Element(long id, byte[] bytes) {
+    }
+
+    /// The catalogue after an operation, and the structure that this concerned.
+    record Listing(Layout layout, Optional<Structure> structure) implements Answer {
+    }
+
+    /// No other node acknowledges a write to the group for `remainingNanos`, so `heap` is up to date until then.
+    record Authority(long term, long remainingNanos, String heap) implements Answer {
+    }
+
+    /// What one node knows, which may be out of date.
+    ///
+    /// @param cluster the id in its data directory
+    /// @param roomBytes how much more its replicas may store
+    record Status(long cluster, long roomBytes, Layout layout, List<Progress> replicas) implements Answer {
+    }
+
+    /// The state of one replica of a group.
+    ///
+    /// @param leader -1 if it knows of none
+    /// @param applied the position in the log up to which it has applied entries
+    /// @param voters the nodes that the group consists of, as far as it knows
+    record Progress(int group, int leader, long term, long applied, long storedBytes, List<Integer> voters) {
+    }
+
+    static Answer decode(Decoder in) {
+        int code = in.u8();
+        return switch (code) {
+            case 1 -> new NotLeader(in.i32());
+            case 2 -> new Unsure();
+            case 3 -> new Forgotten();
+            case 4 -> new OtherCluster();
+            case 5 -> new Missing(in.text());
+            case 6 -> new Full();
+            case 7 -> new Invalid(in.text());
+            case 16 -> new Value(in.i64());
+            case 17 -> new Data(in.bytes());
+            case 18 -> new Edited(in.list(each -> new Outcome(each.bool(), each.bool(), each.bytes())));
+            case 19 -> new Elements(in.list(each -> new Element(each.i64(), each.bytes())), in.i64(), in.bool());
+            case 20 -> new Listing(Layout.decode(in), in.list(Structure::decode).stream().findAny());
+            case 21 -> new Authority(in.i64(), in.i64(), in.text());
+            case 22 -> new Status(in.i64(), in.i64(), Layout.decode(in),
+                    in.list(each -> new Progress(each.i32(), each.i32(), each.i64(), each.i64(), each.i64(), each.list(Decoder::i32))));
+            default -> throw Decoder.unknown("answer", code);
+        };
+    }
+
+    default void encode(Encoder out) {
+        switch (this) {
+            case NotLeader other -> out.u8(1).i32(other.leader);
+            case Unsure _ -> out.u8(2);
+            case Forgotten _ -> out.u8(3);
+            case OtherCluster _ -> out.u8(4);
+            case Missing missing -> out.u8(5).text(missing.detail);
+            case Full _ -> out.u8(6);
+            case Invalid invalid -> out.u8(7).text(invalid.detail);
+            case Value value -> out.u8(16).i64(value.value);
+            case Data data -> out.u8(17).bytes(data.bytes);
+            case Edited edited -> out.u8(18)
+                    .list(edited.outcomes, (each, one) -> each.bool(one.wasPresent).bool(one.wasMet).bytes(one.value));
+            case Elements some -> out.u8(19).list(some.elements, (each, one) -> each.i64(one.id).bytes(one.bytes)).i64(some.receipt)
+                    .bool(some.isLast);
+            case Listing listing -> {
+                listing.layout.encode(out.u8(20));
+                out.list(listing.structure.stream().toList(), (each, structure) -> structure.encode(each));
+            }
+            case Authority authority -> out.u8(21).i64(authority.term).i64(authority.remainingNanos).text(authority.heap);
+            case Status status -> {
+                status.layout.encode(out.u8(22).i64(status.cluster).i64(status.roomBytes));
+                out.list(status.replicas, (each, one) -> each.i32(one.group).i32(one.leader).i64(one.term).i64(one.applied)
+                        .i64(one.storedBytes).list(one.voters, Encoder::i32));
+            }
+        }
+    }
+}

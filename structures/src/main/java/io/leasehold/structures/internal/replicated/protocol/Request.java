@@ -1,0 +1,70 @@
+package io.leasehold.structures.internal.replicated.protocol;
+
+/// A call to a durable node: `version:u8 cluster:i64 group:i32 body`.
+///
+/// @param cluster the id of the cluster that the caller means; 0 for any
+public record Request(long cluster, int group, Body body) {
+    public static final String PROVIDER = "replication";
+    /// The named memory that is the target of all calls.
+    public static final String TARGET = "leasehold/replication";
+    private static final int VERSION = 1;
+
+    /// What is asked for. Each comment names the [Answer].
+    public sealed interface Body {
+    }
+
+    /// Has the leader log and apply a command: the operation's answer.
+    public record Propose(Command command) implements Body {
+    }
+
+    /// Asks the leader for the right to read its copy of a structure: `Authority`.
+    public record Authorise(int slot) implements Body {
+    }
+
+    /// Waits at the leader for about a second until a queue has an element, or room: `Value`, 1 if it may have.
+    public record Await(int slot, boolean forRoom) implements Body {
+    }
+
+    /// Asks any node what it knows: `Status`.
+    public record Describe() implements Body {
+    }
+
+    /// Carries a message between the replicas of a group: `Data`.
+    @SuppressWarnings("ArrayRecordComponent") // It is not copied, and no code compares requests.
+    public record Raft(int method, byte[] message) implements Body {
+    }
+
+    public static Request decode(byte[] bytes) {
+        return Decoder.read(bytes, in -> {
+            int version = in.u8();
+            if (version != VERSION) {
+                throw Decoder.unknown("replication protocol", version);
+            }
+            return new Request(in.i64(), in.i32(), body(in));
+        });
+    }
+
+    private static Body body(Decoder in) {
+        int code = in.u8();
+        return switch (code) {
+            case 1 -> new Propose(Command.decode(in));
+            case 2 -> new Authorise(in.i32());
+            case 3 -> new Await(in.i32(), in.bool());
+            case 4 -> new Describe();
+            case 5 -> new Raft(in.u8(), in.bytes());
+            default -> throw Decoder.unknown("request", code);
+        };
+    }
+
+    public byte[] encode() {
+        Encoder out = new Encoder().u8(VERSION).i64(cluster).i32(group);
+        switch (body) {
+            case Propose propose -> propose.command.encode(out.u8(1));
+            case Authorise authorise -> out.u8(2).i32(authorise.slot);
+            case Await await -> out.u8(3).i32(await.slot).bool(await.forRoom);
+            case Describe _ -> out.u8(4);
+            case Raft raft -> out.u8(5).u8(raft.method).bytes(raft.message);
+        }
+        return out.toBytes();
+    }
+}

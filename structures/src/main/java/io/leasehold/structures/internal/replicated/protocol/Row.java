@@ -1,0 +1,38 @@
+package io.leasehold.structures.internal.replicated.protocol;
+
+import com.google.common.primitives.Longs;
+import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+
+/// A value as a replica stores it: `expiry:i64 value`. The expiry is in microseconds of the log's time, or 0 for never.
+public final class Row {
+    public static final int HEADER_BYTES = Long.BYTES;
+    /// Memory is stored in rows of this size, under their numbers. A page without a row is zero.
+    public static final int PAGE_BYTES = 4096;
+
+    private Row() {
+    }
+
+    public static byte[] of(long expiryMicros, byte[] value) {
+        return ByteBuffer.allocate(HEADER_BYTES + value.length).putLong(expiryMicros).put(value).array();
+    }
+
+    public static long expiryMicros(byte[] row) {
+        return Longs.fromByteArray(row);
+    }
+
+    public static boolean isDue(byte[] row, long timeMicros) {
+        long expiry = expiryMicros(row);
+        return expiry != 0 && expiry <= timeMicros;
+    }
+
+    /// A view of the value.
+    public static MemorySegment value(byte[] row) {
+        return MemorySegment.ofArray(row).asSlice(HEADER_BYTES);
+    }
+
+    public static byte[] copyOfValue(byte[] row) {
+        return Arrays.copyOfRange(row, HEADER_BYTES, row.length);
+    }
+}
