@@ -17,6 +17,7 @@
     <module>testkit</module>
     <module>lease</module>
     <module>structures</module>
+    <module>replication</module>
     <module>verification/simulation</module>
     <module>tools</module>
     <module>examples</module>
@@ -51,6 +52,8 @@
     <jspecify.version>1.0.1</jspecify.version>
     <junit.version>5.14.4</junit.version>
     <micrometer.version>1.14.5</micrometer.version>
+    <ratis.version>3.3.0</ratis.version>
+    <slf4j.version>2.0.18</slf4j.version>
     <spymemcached.version>2.12.3</spymemcached.version>
   </properties>
 
@@ -61,6 +64,7 @@
       <dependency><groupId>io.leasehold</groupId><artifactId>leasehold-rdma-core</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.leasehold</groupId><artifactId>leasehold-lease</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.leasehold</groupId><artifactId>leasehold-structures</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.leasehold</groupId><artifactId>leasehold-replication</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.leasehold</groupId><artifactId>leasehold-testkit</artifactId><version>${project.version}</version></dependency>
 
       <!-- Unit tests; the BOM also holds the JUnit Platform that jqwik runs on at one version. -->

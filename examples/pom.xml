@@ -24,6 +24,19 @@
       <groupId>io.leasehold</groupId>
       <artifactId>leasehold-structures</artifactId>
     </dependency>
+    <!-- Durable nodes, for `bin/leasehold node` and the demo. Clients never load it. -->
+    <dependency>
+      <groupId>io.leasehold</groupId>
+      <artifactId>leasehold-replication</artifactId>
+      <scope>runtime</scope>
+    </dependency>
+    <!-- Sends the log of Ratis to the JDK's. -->
+    <dependency>
+      <groupId>org.slf4j</groupId>
+      <artifactId>slf4j-jdk14</artifactId>
+      <version>${slf4j.version}</version>
+      <scope>runtime</scope>
+    </dependency>
     <!-- @NullMarked and @Nullable in signatures; optional at run time. -->
     <dependency>
       <groupId>org.jspecify</groupId>

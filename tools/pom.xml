@@ -22,7 +22,7 @@
     <!-- What is run and watched. -->
     <dependency>
       <groupId>io.leasehold</groupId>
-      <artifactId>leasehold-lease</artifactId>
+      <artifactId>leasehold-structures</artifactId>
     </dependency>
     <!-- Arguments: commands with options, checked and explained; colours where a terminal has them. -->
     <dependency>

@@ -7,11 +7,12 @@
 choose_module() {
   build_module=$1
   case $1 in
-    tools) build_modules=(rdma-core lease tools) ;;
-    verification/attack) build_modules=(test-support rdma-core testkit lease structures examples "$1") ;;
+    tools) build_modules=(rdma-core lease structures tools) ;;
+    verification/attack) build_modules=(test-support rdma-core testkit lease structures replication examples "$1") ;;
+    verification/trials) build_modules=(test-support rdma-core testkit lease structures replication "$1") ;;
     verification/*) build_modules=(test-support rdma-core testkit lease structures "$1") ;;
-    benchmarks) build_modules=(test-support rdma-core lease structures "$1") ;;
-    *) build_modules=(rdma-core lease structures "$1") ;;
+    benchmarks) build_modules=(test-support rdma-core lease structures replication "$1") ;;
+    *) build_modules=(rdma-core lease structures replication "$1") ;;
   esac
   class_path_file=$root/$build_module/target/classpath
   build_state=$root/target/leasehold

@@ -1,0 +1,73 @@
+package io.leasehold.replication;
+
+import io.leasehold.lease.AccessDeniedException;
+import io.leasehold.lease.AccessPolicy;
+import io.leasehold.lease.AccessRight;
+import io.leasehold.replication.state.Tables;
+import io.leasehold.structures.internal.map.ReplicaTable;
+import io.leasehold.structures.internal.replicated.protocol.Operation;
+import io.leasehold.structures.internal.replicated.protocol.Request;
+import io.leasehold.structures.internal.replicated.protocol.Spec;
+import java.util.Set;
+
+/// A node's policy with the rules that replication adds: only the applier changes a replica, and a client reads one if the policy lets it
+/// read the structure.
+///
+/// @param applier the applier's principal. Clients choose their own, so this one is a random secret of the process.
+record Guard(AccessPolicy policy, String applier) implements AccessPolicy {
+    /// The principal of a node's sessions at the other nodes.
+    static final String NODE = "leasehold-node";
+    /// A principal with WRITE on this may add and remove members.
+    static final Target MEMBERS = new Target(Kind.NAMED, "leasehold/members");
+    /// A principal with WRITE on this may speak for a node, and so change anything.
+    static final Target RAFT = new Target(Kind.NAMED, "leasehold/raft");
+
+    private static final Target CALLS = new Target(Kind.NAMED, Request.TARGET);
+    private static final Set<AccessRight> READ = Set.of(AccessRight.READ);
+
+    @Override
+    public boolean allows(String principal, Target target, Set<AccessRight> rights) {
+        if (principal.equals(applier)) {
+            return true;
+        }
+        if (target.equals(CALLS)) {
+            return rights.equals(READ);
+        }
+        if (target.kind() == Kind.HEAP && target.name().startsWith(ReplicaTable.HEAP_PREFIX)) {
+            return rights.equals(READ) && policy.allows(principal, Tables.targetOf(target.name()), READ);
+        }
+        return policy.allows(principal, target, rights);
+    }
+
+    /// Asks the policy about a request, before it is proposed. A policy that throws has refused.
+    void check(String principal, Target target, boolean writes) {
+        Set<AccessRight> rights = writes ? Set.of(AccessRight.READ, AccessRight.WRITE) : READ;
+        Throwable failure = null;
+        try {
+            if (policy.allows(principal, target, rights)) {
+                return;
+            }
+        } catch (RuntimeException | Error e) {
+            failure = e;
+        }
+        throw AccessDeniedException.of("the node's policy does not allow '" + principal + "' to " + (writes ? "change " : "read ")
+                + target.kind() + " '" + target.name() + "'", failure);
+    }
+
+    /// As [#check(String, Target, boolean)], for an operation on the catalogue.
+    void check(String principal, Operation.OnCatalogue operation) {
+        switch (operation) {
+            // It tells no more than that a name exists, and each use of the structure is checked.
+            case Operation.Find _ -> { }
+            case Operation.Create create -> check(principal, create.spec().target(), true);
+            case Operation.Destroy(Spec.Kind kind, String name) -> check(principal, Spec.target(kind, name), true);
+            case Operation.AddMember _, Operation.RemoveMember _ -> check(principal, MEMBERS, true);
+            case Operation.Found _, Operation.Join _, Operation.Moved _ -> check(principal, RAFT, true);
+        }
+    }
+
+    @Override
+    public String toString() {
+        return policy.toString();
+    }
+}

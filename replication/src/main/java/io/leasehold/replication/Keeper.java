@@ -1,0 +1,178 @@
+package io.leasehold.replication;
+
+import io.leasehold.lease.AccessDeniedException;
+import io.leasehold.replication.disk.DataDirectory;
+import io.leasehold.replication.raft.Groups;
+import io.leasehold.replication.raft.Proposer;
+import io.leasehold.replication.state.Catalogue;
+import io.leasehold.replication.state.Structures;
+import io.leasehold.structures.internal.replicated.ClusterClient;
+import io.leasehold.structures.internal.replicated.protocol.Command;
+import io.leasehold.structures.internal.replicated.protocol.Layout;
+import io.leasehold.structures.internal.replicated.protocol.Operation;
+import io.leasehold.structures.internal.replicated.protocol.Place;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/// Makes the groups of a node what the catalogue says. Each round compares the two anew, so a step that fails or is interrupted by a crash
+/// is simply taken again. Only the node's keeper thread uses it.
+final class Keeper {
+    private static final System.Logger LOG = System.getLogger(Keeper.class.getName());
+    /// A group returns to its first node when that has been back for so long, which keeps the leaders spread.
+    private static final Duration RETURN_AFTER = Duration.ofSeconds(5);
+    private static final int CATALOGUE = Place.CATALOGUE.group();
+
+    private final DataDirectory data;
+    private final Groups groups;
+    private final Admission admission;
+    private final Neighbours neighbours;
+    private final ClusterClient client;
+    private final int self;
+    /// The one request to the catalogue that is in flight. Without a majority it takes its whole timeout, and the rounds must go on.
+    private Future<?> errand = CompletableFuture.completedFuture(null);
+    /// The layout as of a moment after a group was seen to differ from this node's copy, which may be out of date.
+    private final AtomicReference<@Nullable Layout> confirmed = new AtomicReference<>();
+
+    Keeper(DataDirectory data, Groups groups, Admission admission, Neighbours neighbours, ClusterClient client) {
+        this.data = data;
+        this.groups = groups;
+        this.admission = admission;
+        this.neighbours = neighbours;
+        this.client = client;
+        self = data.identity().node();
+    }
+
+    /// Takes one round.
+    ///
+    /// @return false if the node has been removed from its cluster
+    boolean round() {
+        groups.ensure(CATALOGUE, admission.founders());
+        groups.tick();
+        Catalogue catalogue = groups.catalogue();
+        Layout layout = catalogue.layout();
+        if (layout.cluster() == 0) {
+            found();
+            return true;
+        }
+        bindTo(layout);
+        Layout newest = client.peers().layout();
+        Layout.Member me = newest.member(self).filter(member -> member.generation() == data.identity().generation()).orElse(null);
+        if (me == null && newest.version() >= data.identity().generation()) {
+            return leaveCatalogue(newest);
+        }
+        if (me != null && isRegistered(me)) {
+            keepReplicas(layout, catalogue);
+        }
+        Layout current = confirmed.getAndSet(null);
+        groups.ids().forEach(group -> lead(group, catalogue, newest, current));
+        return true;
+    }
+
+    private void found() {
+        Proposer proposer = groups.proposer(CATALOGUE);
+        if (proposer != null && proposer.isLeader() && errand.isDone() && !admission.founders().isEmpty()) {
+            Operation found = new Operation.Found(client.random().nextLong(1, Long.MAX_VALUE), admission.founders());
+            errand = proposer.propose(Command.repeatable(0, found), null, 0);
+        }
+    }
+
+    private void bindTo(Layout layout) {
+        long known = data.identity().cluster();
+        if (known != 0 && known != layout.cluster()) {
+            throw admission.refusal("its file `identity` and its groups belong to different clusters");
+        }
+        data.update(identity -> identity.inCluster(layout.cluster(), identity.generation()));
+        client.peers().bindTo(layout.cluster());
+        client.peers().learn(layout);
+    }
+
+    /// The catalogue's group may need this node's vote to let it go, and its leader may be this node.
+    private boolean leaveCatalogue(Layout layout) {
+        Proposer proposer = groups.proposer(CATALOGUE);
+        if (proposer != null && proposer.isLeader() && groups.isIdle(CATALOGUE)) {
+            groups.reconfigure(CATALOGUE, voters(CATALOGUE, layout));
+        }
+        return !groups.consistsOf(CATALOGUE, voters(CATALOGUE, layout)) && !isGoneFromCatalogue();
+    }
+
+    /// A leader stops sending entries to a node that is out, so that may never see the last one.
+    private boolean isGoneFromCatalogue() {
+        return neighbours.responding().stream().flatMap(node -> client.peers().describe(node, RETURN_AFTER).stream())
+                .flatMap(status -> status.replicas().stream())
+                .anyMatch(replica -> replica.group() == CATALOGUE && !replica.voters().isEmpty() && !replica.voters().contains(self));
+    }
+
+    private boolean isRegistered(Layout.Member me) {
+        long directory = data.identity().directory();
+        if (me.directory() != 0 && me.directory() != directory) {
+            throw admission.refusal("node " + self + " is a member with another data directory");
+        }
+        if (me.directory() == 0 || !me.address().equals(admission.address())) {
+            send(new Operation.Join(self, directory, admission.address()));
+        }
+        return me.directory() == directory;
+    }
+
+    private void keepReplicas(Layout layout, Catalogue catalogue) {
+        for (Layout.Group group : layout.groups()) {
+            if (group.holders().contains(self) && layout.member(self).filter(this::isMe).isPresent()) {
+                groups.ensure(group.id(), group.founders().stream().anyMatch(this::isMe) ? group.founders() : List.of());
+            }
+        }
+        groups.ids().stream().filter(catalogue::isDisbanded).forEach(groups::delete);
+    }
+
+    private boolean isMe(Layout.Member member) {
+        return member.node() == self && member.generation() == data.identity().generation();
+    }
+
+    private static List<Layout.Member> voters(int group, Layout layout) {
+        return group == CATALOGUE ? layout.members().stream().filter(member -> member.isActive() || member.isLeaving()).toList()
+                : layout.group(group).stream().flatMap(one -> one.nodes().stream()).flatMap(node -> layout.member(node).stream()).toList();
+    }
+
+    private void lead(int group, Catalogue catalogue, Layout layout, @Nullable Layout current) {
+        Proposer proposer = groups.proposer(group);
+        List<Layout.Member> voters = voters(group, layout);
+        if (proposer == null || !proposer.isLeader() || !groups.isIdle(group) || voters.isEmpty()) {
+            return;
+        }
+        if (!groups.consistsOf(group, voters)) {
+            if (current != null && current.version() == layout.version()) {
+                groups.reconfigure(group, voters);
+            } else {
+                send(new Operation.Find(""));
+            }
+            return;
+        }
+        layout.group(group).ifPresent(wanted -> {
+            if (wanted.holders().size() > wanted.nodes().size()) {
+                send(new Operation.Moved(group, wanted.nodes()));
+            } else if (neighbours.hasRespondedFor(wanted.nodes().getFirst(), RETURN_AFTER)) {
+                groups.handOver(group, wanted.nodes().subList(0, 1));
+            }
+        });
+        if (proposer.replica().contents() instanceof Structures structures && errand.isDone()) {
+            // The client that destroyed it has not got as far.
+            structures.slots().stream().filter(slot -> catalogue.isDestroyed(new Place(group, slot))).findAny()
+                    .ifPresent(slot -> errand = proposer.propose(Command.repeatable(slot, new Operation.Drop()), null, 0));
+        }
+    }
+
+    private void send(Operation.OnCatalogue operation) {
+        if (errand.isDone()) {
+            errand = CompletableFuture.runAsync(() -> {
+                try {
+                    confirmed.set(client.onCatalogue(operation, client.begin("upkeep of the cluster")).layout());
+                } catch (RuntimeException e) {
+                    LOG.log(e instanceof AccessDeniedException ? Level.WARNING : Level.DEBUG, "node {0}: {1}", self, e.getMessage());
+                }
+            }, Thread::startVirtualThread);
+        }
+    }
+}

@@ -1,0 +1,82 @@
+package io.leasehold.replication;
+
+import io.leasehold.structures.internal.replicated.Peers;
+import io.leasehold.structures.internal.replicated.protocol.Answer;
+import io.leasehold.structures.internal.replicated.protocol.Place;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongSupplier;
+
+/// What the other members last said of themselves. Thread-safe.
+final class Neighbours {
+    private static final System.Logger LOG = System.getLogger(Neighbours.class.getName());
+    private static final Duration TIMEOUT = Duration.ofSeconds(1);
+
+    private final int self;
+    private final Peers peers;
+    private final LongSupplier clock;
+    private final Map<Integer, Heard> heard = new ConcurrentHashMap<>();
+    private final Set<Integer> asking = ConcurrentHashMap.newKeySet();
+
+    /// @param sinceNanos since when the node has responded each time
+    private record Heard(long roomBytes, long sinceNanos) {
+    }
+
+    Neighbours(int self, Peers peers, LongSupplier clock) {
+        this.self = self;
+        this.peers = peers;
+        this.clock = clock;
+    }
+
+    /// Asks the other members in the background.
+    void poll() {
+        List<Integer> members = peers.holders(Place.CATALOGUE.group());
+        heard.keySet().retainAll(members);
+        for (int node : members) {
+            if (node != self && asking.add(node)) {
+                Thread.ofVirtual().name("leasehold-neighbour").start(() -> ask(node));
+            }
+        }
+    }
+
+    private void ask(int node) {
+        try {
+            Optional<Answer.Status> status = peers.describe(node, TIMEOUT).filter(said -> said.cluster() == peers.cluster());
+            Heard before = heard.get(node);
+            if (status.isPresent()) {
+                heard.put(node, new Heard(status.get().roomBytes(), before != null ? before.sinceNanos : clock.getAsLong()));
+            } else if (heard.remove(node) != null) {
+                LOG.log(Level.WARNING, "node {0} does not respond to node {1}", String.valueOf(node), String.valueOf(self));
+            }
+        } catch (IllegalStateException _) {
+            // This node is closing.
+        } finally {
+            asking.remove(node);
+        }
+    }
+
+    /// The others that respond.
+    List<Integer> responding() {
+        return List.copyOf(heard.keySet());
+    }
+
+    boolean hasRespondedFor(int node, Duration time) {
+        Heard last = heard.get(node);
+        return last != null && clock.getAsLong() - last.sinceNanos >= time.toNanos();
+    }
+
+    /// The least room among the other nodes of a group that respond.
+    long roomBytes(int group) {
+        long least = Long.MAX_VALUE;
+        for (int node : peers.layout().holders(group)) {
+            Heard last = heard.get(node);
+            least = last == null ? least : Math.min(least, last.roomBytes);
+        }
+        return least;
+    }
+}

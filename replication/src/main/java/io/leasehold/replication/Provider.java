@@ -1,0 +1,142 @@
+package io.leasehold.replication;
+
+import io.leasehold.lease.AccessRight;
+import io.leasehold.lease.call.Call;
+import io.leasehold.lease.call.CallProvider;
+import io.leasehold.replication.disk.DataDirectory;
+import io.leasehold.replication.raft.Groups;
+import io.leasehold.replication.raft.Proposer;
+import io.leasehold.replication.state.Catalogue;
+import io.leasehold.replication.state.Held;
+import io.leasehold.structures.internal.replicated.protocol.Answer;
+import io.leasehold.structures.internal.replicated.protocol.Command;
+import io.leasehold.structures.internal.replicated.protocol.Operation;
+import io.leasehold.structures.internal.replicated.protocol.Place;
+import io.leasehold.structures.internal.replicated.protocol.Request;
+import io.leasehold.structures.internal.replicated.protocol.Response;
+import io.leasehold.structures.internal.replicated.protocol.Spec;
+import java.io.IOException;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// Serves the calls of clients and of other nodes. Thread-safe.
+final class Provider implements CallProvider {
+    private static final Response NO_REPLICA = new Response(0, new Answer.NotLeader(-1));
+
+    private final Guard guard;
+    private final DataDirectory data;
+    private final Supplier<@Nullable Groups> groups;
+    private final Supplier<Answer.Status> status;
+    /// Ratis blocks until it has synced an entry, and a connection's thread must not.
+    private final ExecutorService raftThreads = Executors.newCachedThreadPool(Thread.ofPlatform().daemon().name("leasehold-raft").factory());
+
+    /// @param groups gives `null` until the node has joined its cluster
+    Provider(Guard guard, DataDirectory data, Supplier<@Nullable Groups> groups, Supplier<Answer.Status> status) {
+        this.guard = guard;
+        this.data = data;
+        this.groups = groups;
+        this.status = status;
+    }
+
+    @Override
+    public String name() {
+        return Request.PROVIDER;
+    }
+
+    /// The target stands for all structures, so [#serve] asks the policy about the one that is meant.
+    @Override
+    public Set<AccessRight> rights(byte[] request) {
+        return Set.of(AccessRight.READ);
+    }
+
+    @Override
+    public CompletableFuture<byte[]> serve(Call call) {
+        Request request;
+        try {
+            request = Request.decode(call.request());
+        } catch (IllegalArgumentException e) {
+            return CompletableFuture.completedFuture(new Response(0, new Answer.Invalid(String.valueOf(e.getMessage()))).encode());
+        }
+        return serve(call, request).thenApply(Response::encode);
+    }
+
+    private CompletableFuture<Response> serve(Call call, Request request) {
+        long cluster = data.identity().cluster();
+        if (request.cluster() != 0 && cluster != 0 && request.cluster() != cluster) {
+            return now(new Answer.OtherCluster());
+        }
+        Groups all = groups.get();
+        if (request.body() instanceof Request.Describe) {
+            return now(status.get());
+        }
+        if (all != null && request.body() instanceof Request.Raft raft) {
+            guard.check(call.principal(), Guard.RAFT, true);
+            return CompletableFuture.supplyAsync(() -> receive(all, raft), raftThreads);
+        }
+        Proposer proposer = all == null ? null : all.proposer(request.group());
+        if (all == null || proposer == null) {
+            return all != null && all.catalogue().isDisbanded(request.group()) ? destroyed() : CompletableFuture.completedFuture(NO_REPLICA);
+        }
+        if (!proposer.isLeader()) {
+            return CompletableFuture.completedFuture(proposer.redirect());
+        }
+        return request.group() == Place.CATALOGUE.group() ? onCatalogue(call, request, proposer, all.catalogue())
+                : onStructure(call, request, proposer, all.catalogue());
+    }
+
+    private static Response receive(Groups all, Request.Raft raft) {
+        try {
+            return new Response(0, new Answer.Data(all.receive(raft)));
+        } catch (IOException | RuntimeException e) {
+            return new Response(0, new Answer.Invalid(e.toString()));
+        }
+    }
+
+    private CompletableFuture<Response> onCatalogue(Call call, Request request, Proposer proposer, Catalogue catalogue) {
+        if (!(request.body() instanceof Request.Propose(Command command) && command.operation() instanceof Operation.OnCatalogue known)) {
+            return now(new Answer.Invalid("the catalogue is no structure"));
+        }
+        guard.check(call.principal(), known);
+        return catalogue.layout().cluster() == 0 ? CompletableFuture.completedFuture(proposer.redirect())
+                : proposer.propose(command, null, call.request().length);
+    }
+
+    private CompletableFuture<Response> onStructure(Call call, Request request, Proposer proposer, Catalogue catalogue) {
+        int slot = switch (request.body()) {
+            case Request.Propose(Command command) -> command.slot();
+            case Request.Authorise authorise -> authorise.slot();
+            case Request.Await await -> await.slot();
+            case Request.Describe _, Request.Raft _ -> throw new IllegalStateException("served before");
+        };
+        Place place = new Place(request.group(), slot);
+        Held held = proposer.replica().find(slot);
+        Spec spec = held != null ? held.spec() : catalogue.specAt(place);
+        if (spec == null) {
+            // Unless it is destroyed, this node's copy of the catalogue has yet to catch up.
+            return catalogue.isDestroyed(place) ? destroyed() : CompletableFuture.completedFuture(proposer.redirect());
+        }
+        guard.check(call.principal(), spec.target(), request.body() instanceof Request.Propose(Command one) && !one.operation().isQuery());
+        return switch (request.body()) {
+            case Request.Propose(Command command) -> proposer.propose(command, spec, call.request().length);
+            case Request.Await await -> proposer.await(slot, await.forRoom());
+            default -> proposer.authorise(slot, spec);
+        };
+    }
+
+    private static CompletableFuture<Response> destroyed() {
+        return now(new Answer.Missing("it was destroyed"));
+    }
+
+    private static CompletableFuture<Response> now(Answer answer) {
+        return CompletableFuture.completedFuture(new Response(0, answer));
+    }
+
+    @Override
+    public void close() {
+        raftThreads.shutdown();
+    }
+}

@@ -1,0 +1,248 @@
+package io.leasehold.replication;
+
+import com.google.common.base.Preconditions;
+import com.google.common.base.Throwables;
+import com.google.common.util.concurrent.Uninterruptibles;
+import io.leasehold.lease.DurableNode;
+import io.leasehold.lease.MemoryNode;
+import io.leasehold.lease.NodeOptions;
+import io.leasehold.lease.Session;
+import io.leasehold.lease.SessionOptions;
+import io.leasehold.rdma.text.HostPort;
+import io.leasehold.replication.disk.DataDirectory;
+import io.leasehold.replication.raft.Groups;
+import io.leasehold.replication.raft.Surroundings;
+import io.leasehold.replication.state.Tables;
+import io.leasehold.structures.internal.replicated.ClusterClient;
+import io.leasehold.structures.internal.replicated.Peers;
+import io.leasehold.structures.internal.replicated.protocol.Answer;
+import io.leasehold.structures.internal.replicated.protocol.Layout;
+import io.leasehold.structures.internal.replicated.protocol.Request;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.lang.System.Logger.Level;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.Deque;
+import java.util.List;
+import java.util.Objects;
+import java.util.OptionalInt;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.random.RandomGenerator;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/// A memory node with its data directory, its groups and the thread that keeps them. Thread-safe.
+public final class ReplicationNode implements DurableNode {
+    private static final System.Logger LOG = System.getLogger(ReplicationNode.class.getName());
+    private static final Duration ROUND = Duration.ofMillis(100);
+    private static final Duration STARTING_ROUND = Duration.ofMillis(10);
+    private static final int ROUNDS_PER_POLL = 5;
+    private static final Duration PEER_TIMEOUT = Duration.ofSeconds(3);
+    /// Replicas may store this part of the node's memory. The rest is for quarantine and fragmentation, so that applying never lacks room.
+    private static final int STORED_PART = 2;
+
+    private final NodeOptions options;
+    private final RandomGenerator random;
+    private final InstantSource wallClock;
+    private final DataDirectory data;
+    private final Guard guard;
+    private final MemoryNode node;
+    /// What has been opened, the last first.
+    private final Deque<Runnable> closers = new ConcurrentLinkedDeque<>();
+    private final CompletableFuture<Void> ended = new CompletableFuture<>();
+    private final CountDownLatch stopping = new CountDownLatch(1);
+    private volatile @Nullable Tables tables;
+    private volatile @Nullable Peers peers;
+    private volatile @Nullable Groups groups;
+    private volatile @Nullable Throwable failure;
+
+    /// What [java.util.ServiceLoader] finds.
+    public static final class Starter implements Factory {
+        /// For the service loader.
+        public Starter() {
+        }
+
+        @Override
+        public DurableNode start(NodeOptions options, Path data, List<String> members) {
+            return ReplicationNode.start(options, data, members, InstantSource.system(), new SecureRandom());
+        }
+    }
+
+    private ReplicationNode(NodeOptions options, DataDirectory data, InstantSource wallClock, RandomGenerator random) {
+        this.options = options;
+        this.data = data;
+        this.wallClock = wallClock;
+        this.random = random;
+        guard = new Guard(options.policy(), new UUID(random.nextLong(), random.nextLong()).toString());
+        node = MemoryNode.startDurable(options.withPolicy(guard), new Provider(guard, data, () -> groups, this::status));
+        closers.push(data::close);
+        closers.push(node::close);
+    }
+
+    /// As [DurableNode#start].
+    ///
+    /// @param random unknown to clients
+    static ReplicationNode start(NodeOptions options, Path directory, List<String> members, InstantSource wallClock, RandomGenerator random) {
+        Preconditions.checkArgument(members.isEmpty() || options.node() < members.size(), "the members %s have no address for node %s",
+                members, options.node());
+        Preconditions.checkArgument(!options.unprotected(), "a durable node cannot allow unprotected access, which reaches its replicas");
+        DataDirectory data = DataDirectory.open(directory, options.node(), random);
+        ReplicationNode started;
+        try {
+            started = new ReplicationNode(options, data, wallClock, random);
+        } catch (RuntimeException | Error e) {
+            data.close();
+            throw e;
+        }
+        try {
+            started.open(members);
+            return started;
+        } catch (RuntimeException | Error e) {
+            started.close();
+            throw e;
+        }
+    }
+
+    @SuppressWarnings("FutureReturnValueIgnored") // The action cannot fail.
+    private void open(List<String> members) {
+        Session applier = connect(guard.applier());
+        applier.openOrCreate(Request.TARGET, Long.BYTES);
+        Tables memory = new Tables(applier, random);
+        tables = memory;
+        Session own = connect(Guard.NODE);
+        int self = options.node();
+        List<Integer> listed = members.isEmpty() ? List.of(self) : IntStream.range(0, members.size()).boxed().toList();
+        Peers others = new Peers(new Peers.Seeds(own, () -> listed,
+                number -> number == self ? own.successor(Duration.ZERO) : own.companion(members.get(number))), options.clock());
+        peers = others;
+        others.bindTo(data.identity().cluster());
+        ClusterClient client = new ClusterClient(others, PEER_TIMEOUT, options.clock(), random);
+        Neighbours neighbours = new Neighbours(self, others, options.clock());
+        Admission admission = new Admission(data, client, members, members.isEmpty()
+                ? new HostPort(node.address().host(), OptionalInt.of(node.address().port())).toString() : members.get(self));
+        Surroundings surroundings = new Surroundings(memory, options.clock(), wallClock, random,
+                group -> Math.min(roomBytes(), neighbours.roomBytes(group)), this::fail);
+        if (data.identity().hasJoined()) {
+            admission.requireOwnCluster();
+            groups = new Groups(data, others, surroundings);
+        }
+        Thread keeper = Thread.ofPlatform().daemon().name("leasehold-keeper-" + self)
+                .start(() -> keep(admission, neighbours, client, surroundings));
+        closers.push(() -> stop(keeper, neighbours));
+        node.whenEnded().whenComplete((_, cause) -> {
+            if (cause != null) {
+                fail(cause);
+            }
+        });
+    }
+
+    private Session connect(String principal) {
+        SessionOptions usual = SessionOptions.defaults();
+        Session session = Session.connect(node.address(), usual.withDevice(options.device().withAddress(options.device().host(), 0))
+                .withPrincipal(principal).withSpareQueuePairs(1));
+        closers.push(session::close);
+        return session;
+    }
+
+    private void keep(Admission admission, Neighbours neighbours, ClusterClient client, Surroundings surroundings) {
+        try {
+            while (!data.identity().hasJoined()) {
+                admission.tryJoin();
+                if (!data.identity().hasJoined() && stopping.await(ROUND.toMillis(), TimeUnit.MILLISECONDS)) {
+                    return;
+                }
+            }
+            Groups all = Objects.requireNonNullElseGet(groups, () -> new Groups(data, client.peers(), surroundings));
+            groups = all;
+            Keeper keeper = new Keeper(data, all, admission, neighbours, client);
+            for (long round = 0; keeper.round(); round++) {
+                if (round % ROUNDS_PER_POLL == 0) {
+                    neighbours.poll();
+                }
+                // Clients wait for the first rounds.
+                if (stopping.await((round < ROUND.toMillis() ? STARTING_ROUND : ROUND).toMillis(), TimeUnit.MILLISECONDS)) {
+                    return;
+                }
+            }
+            LOG.log(Level.INFO, "node {0} has been removed from its cluster, and stops; its data directory is of no more use",
+                    String.valueOf(options.node()));
+            closeInBackground();
+        } catch (InterruptedException | RuntimeException | Error e) {
+            fail(e);
+        }
+    }
+
+    private long roomBytes() {
+        Tables memory = tables;
+        return options.memoryBytes() / STORED_PART - (memory == null ? 0 : memory.storedBytes());
+    }
+
+    private Answer.Status status() {
+        Groups all = groups;
+        Peers others = peers;
+        return new Answer.Status(data.identity().cluster(), roomBytes(), others == null ? Layout.UNFOUNDED : others.layout(),
+                all == null ? List.of() : all.progress());
+    }
+
+    private void fail(Throwable cause) {
+        if (stopping.getCount() > 0 && failure == null) {
+            Throwable root = Throwables.getRootCause(cause);
+            failure = cause instanceof UncheckedIOException || !(root instanceof IOException disk) ? cause
+                    : DataDirectory.unusable(data.root(), disk);
+            LOG.log(Level.ERROR, "node " + options.node() + " stops, because it cannot keep its replicas", failure);
+            closeInBackground();
+        }
+    }
+
+    /// The caller is a thread that closing waits for.
+    private void closeInBackground() {
+        Thread.ofPlatform().name("leasehold-node-stop").start(this::close);
+    }
+
+    private void stop(Thread keeper, Neighbours neighbours) {
+        Uninterruptibles.joinUninterruptibly(keeper, PEER_TIMEOUT);
+        Tables memory = tables;
+        if (keeper.isAlive() && memory != null) {
+            // It may be loading a replica for which the node has no room.
+            memory.close();
+        }
+        Uninterruptibles.joinUninterruptibly(keeper);
+        Groups all = groups;
+        if (all != null) {
+            if (failure == null) {
+                all.resign(neighbours.responding());
+            }
+            all.close();
+        }
+    }
+
+    @Override
+    public MemoryNode node() {
+        return node;
+    }
+
+    @Override
+    public CompletableFuture<Void> whenEnded() {
+        return ended.copy();
+    }
+
+    @Override
+    public synchronized void close() {
+        stopping.countDown();
+        try {
+            for (Runnable closer = closers.poll(); closer != null; closer = closers.poll()) {
+                closer.run();
+            }
+        } finally {
+            Throwable cause = failure;
+            boolean _ = cause == null ? ended.complete(null) : ended.completeExceptionally(cause);
+        }
+    }
+}

@@ -1,0 +1,78 @@
+package io.leasehold.replication.disk;
+
+import com.google.common.base.Splitter;
+import com.google.common.hash.Hashing;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/// Whose a data directory is, as its file `identity` says in lines of `key=value`. The last line is the CRC-32C of those before it.
+///
+/// @param directory a random id, by which the cluster tells this directory from an empty one of the same node
+/// @param cluster 0 until the node knows it
+/// @param generation that of the member; -1 until the node has founded or joined a cluster
+/// @param founders the nodes with which this one began the catalogue's group; empty if it joined later
+/// @param groups those whose logs must be there
+public record Identity(int node, long directory, long cluster, long generation, List<Integer> founders, List<Integer> groups) {
+    static final int FORMAT = 1;
+    private static final String CHECK = "crc32c=";
+
+    public boolean hasJoined() {
+        return generation >= 0;
+    }
+
+    public Identity asFounder(List<Integer> all) {
+        return new Identity(node, directory, cluster, 0, all, groups);
+    }
+
+    public Identity inCluster(long id, long memberGeneration) {
+        return new Identity(node, directory, id, memberGeneration, founders, groups);
+    }
+
+    public Identity withGroup(int group, boolean isThere) {
+        return new Identity(node, directory, cluster, generation, founders,
+                Stream.concat(groups.stream().filter(other -> other != group), isThere ? Stream.of(group) : Stream.of()).sorted().toList());
+    }
+
+    String text() {
+        String lines = "format=" + FORMAT + "\nnode=" + node + "\ndirectory=" + directory + "\ncluster=" + cluster + "\ngeneration="
+                + generation + "\nfounders=" + text(founders) + "\ngroups=" + text(groups) + "\n";
+        return lines + CHECK + check(lines) + "\n";
+    }
+
+    private static String text(List<Integer> numbers) {
+        return numbers.stream().map(String::valueOf).collect(Collectors.joining(","));
+    }
+
+    private static String check(String lines) {
+        return HexFormat.of().toHexDigits(Hashing.crc32c().hashString(lines, StandardCharsets.UTF_8).asInt());
+    }
+
+    /// Reads the text, whatever line ends a copy has given it.
+    ///
+    /// @throws IOException if it is damaged, or of a later format
+    static Identity parse(String text) throws IOException {
+        List<String> lines = text.replace("\uFEFF", "").lines().map(String::strip).filter(line -> !line.isEmpty()).toList();
+        String checked = lines.stream().limit(Math.max(0, lines.size() - 1)).map(line -> line + "\n").collect(Collectors.joining());
+        if (lines.isEmpty() || !lines.getLast().equals(CHECK + check(checked))) {
+            throw new IOException("its file `identity` is damaged");
+        }
+        Map<String, String> values = Splitter.on('\n').omitEmptyStrings().withKeyValueSeparator('=').split(checked);
+        if (!String.valueOf(FORMAT).equals(values.get("format"))) {
+            throw new IOException("it has format " + values.get("format") + ", and this release reads format " + FORMAT);
+        }
+        Function<String, String> value = key -> values.getOrDefault(key, "");
+        return new Identity(Integer.parseInt(value.apply("node")), Long.parseLong(value.apply("directory")),
+                Long.parseLong(value.apply("cluster")), Long.parseLong(value.apply("generation")), numbers(value.apply("founders")),
+                numbers(value.apply("groups")));
+    }
+
+    private static List<Integer> numbers(String text) {
+        return Splitter.on(',').omitEmptyStrings().splitToStream(text).map(Integer::valueOf).toList();
+    }
+}

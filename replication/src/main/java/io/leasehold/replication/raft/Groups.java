@@ -1,0 +1,290 @@
+package io.leasehold.replication.raft;
+
+import com.google.common.base.Throwables;
+import com.google.common.util.concurrent.Uninterruptibles;
+import io.leasehold.replication.disk.DataDirectory;
+import io.leasehold.replication.disk.GroupFiles;
+import io.leasehold.replication.state.Catalogue;
+import io.leasehold.replication.state.Structures;
+import io.leasehold.structures.internal.replicated.Peers;
+import io.leasehold.structures.internal.replicated.protocol.Answer;
+import io.leasehold.structures.internal.replicated.protocol.Layout;
+import io.leasehold.structures.internal.replicated.protocol.Place;
+import io.leasehold.structures.internal.replicated.protocol.Request;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.lang.System.Logger.Level;
+import java.nio.file.Files;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.logging.Logger;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.apache.ratis.protocol.ClientId;
+import org.apache.ratis.protocol.GroupManagementRequest;
+import org.apache.ratis.protocol.RaftClientReply;
+import org.apache.ratis.protocol.RaftGroup;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.protocol.SetConfigurationRequest;
+import org.apache.ratis.protocol.SnapshotManagementRequest;
+import org.apache.ratis.protocol.TransferLeadershipRequest;
+import org.apache.ratis.server.DivisionInfo;
+import org.apache.ratis.server.RaftConfiguration;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.storage.RaftStorage;
+import org.jspecify.annotations.Nullable;
+
+/// The Raft groups of a node. One thread starts, reconfigures and stops them, and any may use the other methods.
+public final class Groups implements AutoCloseable {
+    private static final System.Logger LOG = System.getLogger(Groups.class.getName());
+    private static final long ADMIN_TIMEOUT_MILLIS = 2_000;
+    /// A follower gets the leadership only if it lacks fewer entries, since the group takes no writes until it has them.
+    private static final long HANDOVER_LAG_MAX = 64;
+
+    private final DataDirectory data;
+    private final Surroundings node;
+    private final RaftServer server;
+    private final ClientId client = ClientId.randomId();
+    private final AtomicLong calls = new AtomicLong();
+    private final Map<Integer, Running> running = new ConcurrentHashMap<>();
+    private final Map<Integer, Future<?>> chores = new HashMap<>();
+
+    private record Running(RaftServer.Division division, Proposer proposer) {
+    }
+
+    /// Starts the groups that the directory has.
+    ///
+    /// @throws UncheckedIOException if their files are damaged
+    public Groups(DataDirectory data, Peers peers, Surroundings node) {
+        Settings.quietenLog();
+        this.data = data;
+        this.node = node;
+        try {
+            server = RaftServer.newBuilder().setServerId(Names.peer(data.identity().node(), data.identity().generation()))
+                    .setProperties(Settings.of(Files.createDirectories(GroupFiles.all(data.root()))))
+                    .setParameters(new Transport(peers).asParameters()).setOption(RaftStorage.StartupOption.RECOVER)
+                    .setStateMachineRegistry(id -> new Replica(Names.group(id), GroupFiles.of(data.root(), Names.group(id)), node)).build();
+        } catch (IOException e) {
+            throw failure(e);
+        }
+        try {
+            server.start();
+            for (RaftGroupId id : server.getGroupIds()) {
+                serve(Names.group(id));
+            }
+        } catch (IOException | RuntimeException e) {
+            close();
+            throw failure(e);
+        }
+    }
+
+    private UncheckedIOException failure(Exception cause) {
+        return DataDirectory.unusable(data.root(), new IOException(Throwables.getRootCause(cause).getMessage(), cause));
+    }
+
+    private void serve(int group) throws IOException {
+        RaftServer.Division division = server.getDivision(Names.group(group));
+        Proposer proposer = new Proposer(group, server, division.getInfo(), (Replica) division.getStateMachine(), node);
+        proposer.start();
+        running.put(group, new Running(division, proposer));
+    }
+
+    public Set<Integer> ids() {
+        return Set.copyOf(running.keySet());
+    }
+
+    /// The way into a group; `null` if this node has no replica of it.
+    public @Nullable Proposer proposer(int group) {
+        Running one = running.get(group);
+        return one == null ? null : one.proposer;
+    }
+
+    /// This node's copy of the catalogue, which may be out of date; an empty one while it loads.
+    public Catalogue catalogue() {
+        Proposer proposer = proposer(Place.CATALOGUE.group());
+        return proposer != null && proposer.replica().contents() instanceof Catalogue catalogue ? catalogue : new Catalogue();
+    }
+
+    /// Handles a message from another replica.
+    public byte[] receive(Request.Raft call) throws IOException {
+        return Transport.receive(server, call);
+    }
+
+    public List<Answer.Progress> progress() {
+        return new TreeMap<>(running).entrySet().stream().map(entry -> {
+            DivisionInfo role = entry.getValue().division.getInfo();
+            return new Answer.Progress(entry.getKey(), Names.node(role.getLeaderId()), role.getCurrentTerm(), role.getLastAppliedIndex(),
+                    entry.getValue().proposer.replica().contents() instanceof Structures structures ? structures.storedBytes() : 0,
+                    members(entry.getValue()).stream().map(Names::node).sorted().toList());
+        }).toList();
+    }
+
+    /// Sees that a replica of the group runs here.
+    ///
+    /// @param founders the group's first members if this node is one of them; otherwise none, and the replica waits for a leader
+    public void ensure(int group, List<Layout.Member> founders) {
+        Running known = running.get(group);
+        // Ratis closes a replica that times out before it is a member, and does not store the first members before the first election.
+        if (known == null || !known.division.getInfo().isAlive() || (!founders.isEmpty() && members(known).isEmpty())) {
+            try {
+                stop(group, false);
+                check(server.groupManagement(GroupManagementRequest.newAdd(client, server.getId(), calls.incrementAndGet(),
+                        RaftGroup.valueOf(Names.group(group), Names.peers(founders)), false)));
+                DataDirectory.sync(GroupFiles.of(data.root(), group));
+                DataDirectory.sync(GroupFiles.all(data.root()));
+                serve(group);
+            } catch (IOException e) {
+                throw failure(e);
+            }
+        }
+        data.update(identity -> identity.withGroup(group, true));
+    }
+
+    /// Ends a replica, and deletes its files.
+    public void delete(int group) {
+        data.update(identity -> identity.withGroup(group, false));
+        try {
+            stop(group, true);
+        } catch (IOException e) {
+            throw failure(e);
+        }
+    }
+
+    private void stop(int group, boolean deletes) throws IOException {
+        Running stopped = running.remove(group);
+        if (stopped != null) {
+            stopped.proposer.close();
+            stopped.proposer.replica().stop();
+            check(server.groupManagement(
+                    GroupManagementRequest.newRemove(client, server.getId(), calls.incrementAndGet(), Names.group(group), deletes, false)));
+        }
+    }
+
+    private static void check(RaftClientReply reply) throws IOException {
+        if (!reply.isSuccess()) {
+            throw new IOException(reply.getException());
+        }
+    }
+
+    private static Set<RaftPeerId> members(Running one) {
+        return one.division.getRaftConf().getAllPeers().stream().map(RaftPeer::getId).collect(Collectors.toSet());
+    }
+
+    /// Whether the group consists of these members and no others, and this node has applied the entry that says so.
+    public boolean consistsOf(int group, List<Layout.Member> wanted) {
+        Running one = running.get(group);
+        if (one == null) {
+            return false;
+        }
+        RaftConfiguration now = one.division.getRaftConf();
+        return now.getPreviousPeers().isEmpty() && now.getLogEntryIndex() <= one.division.getInfo().getLastAppliedIndex()
+                && Set.copyOf(now.getAllPeers()).equals(Set.copyOf(Names.peers(wanted)));
+    }
+
+    /// Whether no reconfiguration or hand-over of the group is in progress here.
+    public boolean isIdle(int group) {
+        Future<?> chore = chores.get(group);
+        Running one = running.get(group);
+        return (chore == null || chore.isDone()) && one != null && one.division.getRaftConf().getPreviousPeers().isEmpty();
+    }
+
+    /// Begins the next step towards other members of a group that this node leads. Ratis first has new ones catch up, and gives up if they
+    /// do not. A leader that is to go adds the others and hands over, because Ratis can deadlock when a leader removes itself.
+    public void reconfigure(int group, List<Layout.Member> wanted) {
+        Layout.Member self = new Layout.Member(data.identity().node(), data.identity().generation(), "", 0, false);
+        boolean stays = Names.peers(wanted).containsAll(Names.peers(List.of(self)));
+        List<Layout.Member> next = stays ? wanted : Stream.concat(wanted.stream(), Stream.of(self)).toList();
+        if (consistsOf(group, next)) {
+            handOver(group, wanted.stream().map(Layout.Member::node).toList());
+        } else {
+            begin(group, () -> server.setConfiguration(
+                    new SetConfigurationRequest(client, server.getId(), Names.group(group), calls.incrementAndGet(), Names.peers(next))));
+        }
+    }
+
+    /// Begins to hand a group over to the first of `candidates` that is up to date, if this node leads it.
+    public void handOver(int group, List<Integer> candidates) {
+        Running one = running.get(group);
+        if (one == null || !one.proposer.isLeader() || !isIdle(group)) {
+            return;
+        }
+        long last = one.division.getRaftLog().getNextIndex();
+        Map<Integer, RaftPeerId> upToDate = new HashMap<>();
+        one.division.getInfo().getRoleInfoProto().getLeaderInfo().getFollowerInfoList().forEach(follower -> {
+            RaftPeerId id = RaftPeerId.valueOf(follower.getId().getId());
+            boolean hasAll = one.division.getCommitInfos().stream()
+                    .anyMatch(commit -> commit.getServer().getId().equals(id.toByteString())
+                            && last - commit.getCommitIndex() < HANDOVER_LAG_MAX);
+            if (hasAll && follower.getLastRpcElapsedTimeMs() < ADMIN_TIMEOUT_MILLIS / 4) {
+                upToDate.put(Names.node(id), id);
+            }
+        });
+        candidates.stream().map(upToDate::get).filter(Objects::nonNull).findFirst()
+                .ifPresent(next -> begin(group, () -> server.transferLeadership(new TransferLeadershipRequest(client, server.getId(),
+                        Names.group(group), calls.incrementAndGet(), next, ADMIN_TIMEOUT_MILLIS))));
+    }
+
+    private void begin(int group, Callable<RaftClientReply> chore) {
+        chores.put(group, CompletableFuture.runAsync(() -> {
+            try {
+                check(chore.call());
+            } catch (Exception e) {
+                // The leadership has just changed, or a new member has not caught up. The caller comes again.
+                LOG.log(Level.DEBUG, () -> "group " + group + " refused a change", e);
+            }
+        }, Thread::startVirtualThread));
+    }
+
+    /// Lets time pass in the groups that this node leads, and takes the snapshots that are due in all.
+    public void tick() {
+        running.forEach((group, one) -> {
+            if (one.proposer.isLeader()) {
+                one.proposer.tick();
+            }
+            if (one.proposer.replica().snapshotIfDue()) {
+                Future<?> _ = server.snapshotManagementAsync(SnapshotManagementRequest.newCreate(client, server.getId(), Names.group(group),
+                        calls.incrementAndGet(), ADMIN_TIMEOUT_MILLIS, 1));
+            }
+        });
+    }
+
+    /// Hands all groups over that this node leads, and waits a moment for that.
+    public void resign(List<Integer> candidates) {
+        running.keySet().forEach(group -> handOver(group, candidates));
+        for (Future<?> chore : chores.values()) {
+            try {
+                Uninterruptibles.getUninterruptibly(chore, Duration.ofMillis(ADMIN_TIMEOUT_MILLIS));
+            } catch (ExecutionException | TimeoutException e) {
+                LOG.log(Level.DEBUG, "a group elects its next leader by itself", e);
+            }
+        }
+    }
+
+    @Override
+    public void close() {
+        running.values().forEach(one -> {
+            one.proposer.close();
+            one.proposer.replica().stop();
+        });
+        node.tables().close();
+        try {
+            server.close();
+        } catch (IOException e) {
+            LOG.log(Level.WARNING, "the Raft groups did not close in order", e);
+        }
+    }
+}

@@ -1,0 +1,240 @@
+package io.leasehold.replication.raft;
+
+import io.leasehold.replication.state.Entry;
+import io.leasehold.replication.state.Held;
+import io.leasehold.replication.state.Structures;
+import io.leasehold.structures.internal.replicated.protocol.Answer;
+import io.leasehold.structures.internal.replicated.protocol.Command;
+import io.leasehold.structures.internal.replicated.protocol.Encoder;
+import io.leasehold.structures.internal.replicated.protocol.Operation;
+import io.leasehold.structures.internal.replicated.protocol.Response;
+import io.leasehold.structures.internal.replicated.protocol.Spec;
+import java.io.IOException;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
+import org.apache.ratis.protocol.ClientId;
+import org.apache.ratis.protocol.Message;
+import org.apache.ratis.protocol.RaftClientRequest;
+import org.apache.ratis.server.DivisionInfo;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
+import org.jspecify.annotations.Nullable;
+
+/// Appends the requests for one group while this node leads it. It has one entry in flight, and the next takes all requests that have come
+/// meanwhile, so they share its syncs. Thread-safe.
+public final class Proposer {
+    private static final System.Logger LOG = System.getLogger(Proposer.class.getName());
+    private static final Duration WATCH_TIMEOUT = Duration.ofSeconds(1);
+    /// What an item may take in an entry besides its request: the structure that it attaches.
+    private static final int ITEM_BYTES = 1 << 10;
+
+    private final int group;
+    private final RaftServer server;
+    private final DivisionInfo role;
+    private final Replica replica;
+    private final Surroundings node;
+    private final Gate gate;
+    private final ClientId client = ClientId.randomId();
+    private final BlockingQueue<Pending> queue = new LinkedBlockingQueue<>();
+    private final Thread thread;
+    private long calls;
+    private volatile boolean isClosed;
+
+    /// @param items the last has the answer
+    private record Pending(List<Entry.Item> items, int bytes, CompletableFuture<Response> response) {
+    }
+
+    Proposer(int group, RaftServer server, DivisionInfo role, Replica replica, Surroundings node) {
+        this.group = group;
+        this.server = server;
+        this.role = role;
+        this.replica = replica;
+        this.node = node;
+        gate = new Gate(replica, node.clock());
+        thread = Thread.ofPlatform().daemon().name("leasehold-proposer-" + group).unstarted(this::run);
+    }
+
+    void start() {
+        thread.start();
+    }
+
+    public Replica replica() {
+        return replica;
+    }
+
+    public boolean isLeader() {
+        return role.isLeader() && !isClosed;
+    }
+
+    /// The response of a node that cannot serve the group now.
+    public Response redirect() {
+        return new Response(0, new Answer.NotLeader(Names.node(role.getLeaderId())));
+    }
+
+    /// Logs and applies a command.
+    ///
+    /// @param spec what its slot holds, if that may not have been attached yet
+    /// @param bytes about how long it is
+    public CompletableFuture<Response> propose(Command command, @Nullable Spec spec, int bytes) {
+        return enqueue(command.slot(), spec, new Entry.Run(command), bytes);
+    }
+
+    /// Grants the right to read this node's copy of a structure for a while.
+    public CompletableFuture<Response> authorise(int slot, Spec spec) {
+        Gate.Authority known = gate.authority();
+        if (known != null && known.untilNanos() - node.clock().getAsLong() > Gate.AUTHORITY_NANOS / 2 && replica.find(slot) != null) {
+            return CompletableFuture.completedFuture(authority(slot, known));
+        }
+        CompletableFuture<Response> renewed = enqueue(slot, spec, new Entry.Authorise(), 0);
+        return renewed.thenCompose(response -> {
+            if (!(response.answer() instanceof Answer.Value)) {
+                return renewed;
+            }
+            // Any command says why a slot is empty.
+            return replica.find(slot) == null ? propose(Command.repeatable(slot, new Operation.Count()), null, 0)
+                    : CompletableFuture.completedFuture(authority(slot, Objects.requireNonNull(gate.authority())));
+        });
+    }
+
+    private Response authority(int slot, Gate.Authority authority) {
+        Held held = replica.find(slot);
+        return held == null ? redirect() : new Response(Math.max(replica.timeMicros(), node.wallMicros()),
+                new Answer.Authority(authority.term(), authority.untilNanos() - node.clock().getAsLong(), held.heap()));
+    }
+
+    /// Waits until a queue may have an element, or room.
+    public CompletableFuture<Response> await(int slot, boolean forRoom) {
+        return replica.watch(slot, forRoom, WATCH_TIMEOUT).thenApply(isReady -> new Response(0, new Answer.Value(isReady ? 1 : 0)));
+    }
+
+    /// Appends an entry if keys have expired or claims have lapsed, since only entries advance the time of the log.
+    void tick() {
+        if (queue.isEmpty() && replica.contents() instanceof Structures structures && structures.dueMicros() <= node.wallMicros()) {
+            queue.add(new Pending(List.of(), 0, new CompletableFuture<>()));
+        }
+    }
+
+    private CompletableFuture<Response> enqueue(int slot, @Nullable Spec spec, Entry.Item item, int bytes) {
+        List<Entry.Item> items = spec == null || replica.find(slot) != null ? List.of(item)
+                : List.of(new Entry.Attach(slot, spec, node.random().nextInt()), item);
+        Pending pending = new Pending(items, bytes + ITEM_BYTES, new CompletableFuture<>());
+        queue.add(pending);
+        if (isClosed) {
+            refuseAll();
+        }
+        return pending.response;
+    }
+
+    private void run() {
+        try {
+            while (!isClosed) {
+                Pending first = queue.take();
+                long term = gate.pass(role);
+                if (term < 0) {
+                    first.response.complete(redirect());
+                } else if (first.bytes > Settings.ENTRY_BYTES) {
+                    appendInPieces(term, first);
+                } else {
+                    append(term, gather(first));
+                }
+            }
+        } catch (InterruptedException _) {
+            // The group is closing.
+        } catch (RuntimeException | Error e) {
+            node.onFailure().accept(e);
+        }
+    }
+
+    private List<Pending> gather(Pending first) {
+        List<Pending> batch = new ArrayList<>(List.of(first));
+        int bytes = first.bytes;
+        for (Pending next = queue.peek(); next != null && bytes + next.bytes <= Settings.ENTRY_BYTES; next = queue.peek()) {
+            if (queue.remove(next)) {
+                bytes += next.bytes;
+                batch.add(next);
+            }
+        }
+        return batch;
+    }
+
+    private void append(long term, List<Pending> batch) {
+        List<Answer> answers = submit(term, batch.stream().flatMap(pending -> pending.items.stream()).toList());
+        int end = 0;
+        for (Pending pending : batch) {
+            end += pending.items.size();
+            respond(pending, answers.isEmpty() || pending.items.isEmpty() ? new Answer.Unsure() : answers.get(end - 1));
+        }
+        if (!answers.isEmpty() || batch.getFirst().items.isEmpty()) {
+            tickAgain();
+        }
+    }
+
+    /// One entry removes only so many expired keys.
+    private void tickAgain() {
+        if (queue.isEmpty() && replica.contents() instanceof Structures structures && structures.dueMicros() <= replica.timeMicros()
+                && role.isLeader()) {
+            tick();
+        }
+    }
+
+    private void appendInPieces(long term, Pending pending) {
+        Encoder out = new Encoder();
+        ((Entry.Run) pending.items.getLast()).command().encode(out);
+        byte[] bytes = out.toBytes();
+        List<Answer> answers = List.of();
+        for (int from = 0; from < bytes.length && (from == 0 || !answers.isEmpty()); from += Settings.ENTRY_BYTES) {
+            int to = Math.min(bytes.length, from + Settings.ENTRY_BYTES);
+            List<Entry.Item> items = new ArrayList<>(pending.items.subList(0, from == 0 ? pending.items.size() - 1 : 0));
+            items.add(new Entry.Piece(from == 0, to == bytes.length, Arrays.copyOfRange(bytes, from, to)));
+            answers = submit(term, items);
+        }
+        respond(pending, answers.isEmpty() ? new Answer.Unsure() : answers.getLast());
+    }
+
+    private void respond(Pending pending, Answer answer) {
+        pending.response.complete(new Response(replica.timeMicros(), answer));
+    }
+
+    /// Appends an entry, and waits until this node has applied it.
+    ///
+    /// @return empty if this node cannot tell whether it counts
+    private List<Answer> submit(long term, List<Entry.Item> items) {
+        long proposedNanos = node.clock().getAsLong();
+        Entry entry = new Entry(term, node.wallMicros(), node.room().applyAsLong(group), items);
+        RaftClientRequest request = RaftClientRequest.newBuilder().setClientId(client).setServerId(server.getId())
+                .setGroupId(Names.group(group)).setCallId(++calls).setType(RaftClientRequest.writeRequestType())
+                .setMessage(Message.valueOf(UnsafeByteOperations.unsafeWrap(entry.encode()))).build();
+        try {
+            List<Answer> answers = server.submitClientRequest(request).getMessage() instanceof Replica.Applied applied ? applied.take()
+                    : List.of();
+            if (!answers.isEmpty() && entry.authorises()) {
+                gate.grant(term, proposedNanos);
+            }
+            return answers;
+        } catch (IOException e) {
+            LOG.log(Level.DEBUG, () -> "group " + group + " did not commit an entry", e);
+            return List.of();
+        }
+    }
+
+    private void refuseAll() {
+        for (Pending pending = queue.poll(); pending != null; pending = queue.poll()) {
+            pending.response.complete(redirect());
+        }
+    }
+
+    /// Takes no more requests. The thread ends when Ratis has answered for the entry in flight.
+    void close() {
+        isClosed = true;
+        refuseAll();
+        // It may wait for a request. An interrupt would close the log's file if the thread were reading that.
+        queue.add(new Pending(List.of(), 0, new CompletableFuture<>()));
+    }
+}

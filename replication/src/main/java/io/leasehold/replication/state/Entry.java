@@ -1,0 +1,69 @@
+package io.leasehold.replication.state;
+
+import io.leasehold.structures.internal.replicated.protocol.Command;
+import io.leasehold.structures.internal.replicated.protocol.Decoder;
+import io.leasehold.structures.internal.replicated.protocol.Encoder;
+import io.leasehold.structures.internal.replicated.protocol.Spec;
+import java.nio.ByteBuffer;
+import java.util.List;
+
+/// What a leader appends to the log.
+///
+/// @param term in which the leader passed its gate; in another term the entry does nothing
+/// @param timeMicros the leader's wall clock
+/// @param roomBytes how much the entry may add to the replicas
+public record Entry(long term, long timeMicros, long roomBytes, List<Item> items) {
+    /// A part of an entry, which has one answer.
+    public sealed interface Item {
+    }
+
+    /// Runs a command.
+    public record Run(Command command) implements Item {
+    }
+
+    /// Keeps later leaders from acknowledging anything for the length of an authority.
+    public record Authorise() implements Item {
+    }
+
+    /// Creates the structure in a slot, unless it exists or was dropped.
+    public record Attach(int slot, Spec spec, int seed) implements Item {
+    }
+
+    /// A piece of a command that is too long for one entry. The last piece runs it.
+    @SuppressWarnings("ArrayRecordComponent") // It is not copied, and no code compares entries.
+    public record Piece(boolean isFirst, boolean isLast, byte[] bytes) implements Item {
+    }
+
+    public static Entry decode(ByteBuffer bytes) {
+        return Decoder.read(bytes, in -> new Entry(in.i64(), in.i64(), in.i64(), in.list(Entry::item)));
+    }
+
+    private static Item item(Decoder in) {
+        int code = in.u8();
+        return switch (code) {
+            case 1 -> new Run(Command.decode(in));
+            case 2 -> new Authorise();
+            case 3 -> new Attach(in.i32(), Spec.decode(in), in.i32());
+            case 4 -> new Piece(in.bool(), in.bool(), in.bytes());
+            default -> throw Decoder.unknown("log item", code);
+        };
+    }
+
+    public byte[] encode() {
+        return new Encoder().i64(term).i64(timeMicros).i64(roomBytes).list(items, (out, item) -> {
+            switch (item) {
+                case Run run -> run.command.encode(out.u8(1));
+                case Authorise _ -> out.u8(2);
+                case Attach attach -> {
+                    attach.spec.encode(out.u8(3).i32(attach.slot));
+                    out.i32(attach.seed);
+                }
+                case Piece piece -> out.u8(4).bool(piece.isFirst).bool(piece.isLast).bytes(piece.bytes);
+            }
+        }).toBytes();
+    }
+
+    public boolean authorises() {
+        return items.contains(new Authorise());
+    }
+}

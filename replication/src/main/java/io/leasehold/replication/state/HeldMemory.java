@@ -1,0 +1,96 @@
+package io.leasehold.replication.state;
+
+import com.google.common.primitives.Longs;
+import io.leasehold.structures.internal.replicated.protocol.Answer;
+import io.leasehold.structures.internal.replicated.protocol.Edit;
+import io.leasehold.structures.internal.replicated.protocol.Operation;
+import io.leasehold.structures.internal.replicated.protocol.Row;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.LongUnaryOperator;
+import java.util.function.Supplier;
+
+/// Memory, or the one word of a counter.
+final class HeldMemory extends Held {
+    HeldMemory(Entry.Attach origin, Tables tables) {
+        super(origin, tables);
+    }
+
+    /// The part of a range that lies in one page.
+    ///
+    /// @param within where it begins in the page's row
+    /// @param done how much of the range lies before it
+    private record Part(long page, int within, int done, int lengthBytes) {
+        byte[] key() {
+            return Longs.toByteArray(page);
+        }
+    }
+
+    @Override
+    Answer execute(Operation operation, Moment now) {
+        return switch (operation) {
+            case Operation.Read(long offset, int length) when holds(offset, length) -> new Answer.Data(read(offset, length));
+            case Operation.Write(long offset, byte[] bytes) when holds(offset, bytes.length) ->
+                write(offset, bytes, now) ? new Answer.Value(0) : new Answer.Full();
+            case Operation.FetchAdd(long offset, long addend) when holds(offset, Long.BYTES) -> update(offset, word -> word + addend, now);
+            case Operation.CompareSwap(long offset, long expected, long desired) when holds(offset, Long.BYTES) ->
+                update(offset, word -> word == expected ? desired : word, now);
+            default -> misfit(operation);
+        };
+    }
+
+    private boolean holds(long offset, int lengthBytes) {
+        return offset >= 0 && lengthBytes >= 0 && lengthBytes <= Edit.VALUE_BYTES_MAX && offset <= spec().capacity() - lengthBytes;
+    }
+
+    private static List<Part> parts(long offset, int lengthBytes) {
+        List<Part> parts = new ArrayList<>();
+        for (int done = 0; done < lengthBytes; done += parts.getLast().lengthBytes) {
+            int within = (int) ((offset + done) % Row.PAGE_BYTES);
+            parts.add(new Part((offset + done) / Row.PAGE_BYTES, Row.HEADER_BYTES + within, done,
+                    Math.min(lengthBytes - done, Row.PAGE_BYTES - within)));
+        }
+        return parts;
+    }
+
+    private byte[] read(long offset, int lengthBytes) {
+        byte[] bytes = new byte[lengthBytes];
+        for (Part part : parts(offset, lengthBytes)) {
+            byte[] row = rows.get(part.key());
+            if (row != null) {
+                System.arraycopy(row, part.within, bytes, part.done, part.lengthBytes);
+            }
+        }
+        return bytes;
+    }
+
+    private boolean write(long offset, byte[] bytes, Moment now) {
+        List<Part> parts = parts(offset, bytes.length);
+        if (!now.reserve(parts.stream().filter(part -> rows.get(part.key()) == null)
+                .mapToLong(part -> Rows.bytesOf(part.key(), zeroes(part))).sum())) {
+            return false;
+        }
+        for (Part part : parts) {
+            byte[] old = rows.get(part.key());
+            byte[] row = old == null ? zeroes(part) : old.clone();
+            System.arraycopy(bytes, part.done, row, part.within, part.lengthBytes);
+            rows.set(part.key(), row);
+        }
+        return true;
+    }
+
+    private byte[] zeroes(Part part) {
+        return new byte[Row.HEADER_BYTES + (int) Math.min(Row.PAGE_BYTES, spec().capacity() - part.page * Row.PAGE_BYTES)];
+    }
+
+    private Answer update(long offset, LongUnaryOperator function, Moment now) {
+        long word = Long.reverseBytes(Longs.fromByteArray(read(offset, Long.BYTES)));
+        long next = function.applyAsLong(word);
+        return next == word || write(offset, Longs.toByteArray(Long.reverseBytes(next)), now) ? new Answer.Value(word) : new Answer.Full();
+    }
+
+    @Override
+    void load(Supplier<byte[]> records) {
+        rows.load(records, (_, _) -> { });
+    }
+}

@@ -1,0 +1,169 @@
+package io.leasehold.replication.state;
+
+import com.google.common.collect.Range;
+import com.google.common.collect.RangeSet;
+import com.google.common.collect.TreeRangeSet;
+import com.google.common.primitives.Longs;
+import io.leasehold.structures.internal.replicated.protocol.Answer;
+import io.leasehold.structures.internal.replicated.protocol.Decoder;
+import io.leasehold.structures.internal.replicated.protocol.Encoder;
+import io.leasehold.structures.internal.replicated.protocol.Operation;
+import io.leasehold.structures.internal.replicated.protocol.Row;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Objects;
+import java.util.SequencedMap;
+import java.util.function.LongConsumer;
+import java.util.function.Supplier;
+
+/// A queue. Each element is a row under its id, and the lowest id that waits is the head, so one that comes back is taken first.
+final class HeldQueue extends Held {
+    private final RangeSet<Long> waiting = TreeRangeSet.create();
+    /// By their ids, the one that lapses first at the front.
+    private final SequencedMap<Long, Claim> claims = new LinkedHashMap<>();
+    private long nextId;
+    private volatile long waitingCount;
+
+    private record Claim(long id, long receipt, long lapseMicros) {
+    }
+
+    HeldQueue(Entry.Attach origin, Tables tables) {
+        super(origin, tables);
+    }
+
+    @Override
+    public boolean isReady(boolean forRoom) {
+        return forRoom ? waitingCount < spec().capacity() : waitingCount > 0;
+    }
+
+    @Override
+    long dueMicros() {
+        return claims.isEmpty() ? Long.MAX_VALUE : claims.firstEntry().getValue().lapseMicros;
+    }
+
+    @Override
+    void expire(Moment now) {
+        while (dueMicros() <= now.timeMicros) {
+            addWaiting(claims.pollFirstEntry().getKey());
+        }
+    }
+
+    @Override
+    Answer execute(Operation operation, Moment now) {
+        return switch (operation) {
+            case Operation.Put(List<byte[]> elements) -> put(elements, now);
+            case Operation.Take(int most) -> take(most, now);
+            case Operation.Browse(long after, int most) -> browse(after, most, now);
+            case Operation.Count _ -> new Answer.Value(waitingCount);
+            case Operation.Remove(long id) -> remove(id);
+            case Operation.Acknowledge(long receipt, List<Long> ids) -> settle(receipt, ids, id -> rows.set(Longs.toByteArray(id), null));
+            case Operation.Release(long receipt, long id) -> settle(receipt, List.of(id), this::addWaiting);
+            case Operation.Renew(long receipt, long id) -> settle(receipt, List.of(id), _ -> claim(id, receipt, now));
+            default -> misfit(operation);
+        };
+    }
+
+    private Answer put(List<byte[]> elements, Moment now) {
+        int count = 0;
+        while (count < elements.size() && isReady(true)) {
+            byte[] key = Longs.toByteArray(nextId);
+            byte[] row = Row.of(0, elements.get(count));
+            if (!now.reserve(Rows.bytesOf(key, row))) {
+                return count == 0 ? new Answer.Full() : new Answer.Value(count);
+            }
+            rows.set(key, row);
+            addWaiting(nextId++);
+            count++;
+        }
+        return new Answer.Value(count);
+    }
+
+    private Answer.Elements browse(long after, int most, Moment now) {
+        List<Answer.Element> elements = new ArrayList<>();
+        long bytes = 0;
+        for (Range<Long> range : waiting.subRangeSet(Range.atLeast(Math.min(after, nextId) + 1)).asRanges()) {
+            for (long id = range.lowerEndpoint(); id < range.upperEndpoint(); id++) {
+                if (elements.size() >= Math.clamp(most, 1, Operation.BATCH_MAX)) {
+                    return new Answer.Elements(elements, now.index, false);
+                }
+                byte[] row = Objects.requireNonNull(rows.get(Longs.toByteArray(id)));
+                bytes += row.length;
+                if (bytes > Operation.BATCH_BYTES && !elements.isEmpty()) {
+                    return new Answer.Elements(elements, now.index, false);
+                }
+                elements.add(new Answer.Element(id, Row.copyOfValue(row)));
+            }
+        }
+        return new Answer.Elements(elements, now.index, true);
+    }
+
+    private Answer take(int most, Moment now) {
+        Answer.Elements first = browse(-1, most, now);
+        for (Answer.Element element : first.elements()) {
+            removeWaiting(element.id());
+            if (spec().visibilityMicros() == 0) {
+                rows.set(Longs.toByteArray(element.id()), null);
+            } else {
+                claim(element.id(), first.receipt(), now);
+            }
+        }
+        return first;
+    }
+
+    private void claim(long id, long receipt, Moment now) {
+        claims.putLast(id, new Claim(id, receipt, now.timeMicros + spec().visibilityMicros()));
+    }
+
+    private Answer remove(long id) {
+        if (!waiting.contains(id)) {
+            return new Answer.Value(0);
+        }
+        removeWaiting(id);
+        rows.set(Longs.toByteArray(id), null);
+        return new Answer.Value(1);
+    }
+
+    private Answer settle(long receipt, List<Long> ids, LongConsumer then) {
+        int count = 0;
+        for (long id : ids) {
+            Claim claim = claims.get(id);
+            if (claim != null && claim.receipt == receipt) {
+                claims.remove(id);
+                then.accept(id);
+                count++;
+            }
+        }
+        return new Answer.Value(count);
+    }
+
+    private void addWaiting(long id) {
+        waiting.add(Range.closedOpen(id, id + 1));
+        waitingCount = waitingCount + 1;
+    }
+
+    private void removeWaiting(long id) {
+        waiting.remove(Range.closedOpen(id, id + 1));
+        waitingCount = waitingCount - 1;
+    }
+
+    @Override
+    Image capture() {
+        byte[] header = new Encoder().i64(nextId)
+                .list(claims.values(), (out, claim) -> out.i64(claim.id).i64(claim.receipt).i64(claim.lapseMicros)).toBytes();
+        return Image.concat(List.of(Image.of(List.of(header)), rows.capture()));
+    }
+
+    @Override
+    void load(Supplier<byte[]> records) {
+        Decoder.read(records.get(), in -> {
+            nextId = in.i64();
+            return in.list(each -> new Claim(each.i64(), each.i64(), each.i64()));
+        }).forEach(claim -> claims.putLast(claim.id, claim));
+        rows.load(records, (key, _) -> {
+            if (!claims.containsKey(Longs.fromByteArray(key))) {
+                addWaiting(Longs.fromByteArray(key));
+            }
+        });
+    }
+}

@@ -1,0 +1,104 @@
+package io.leasehold.replication.state;
+
+import com.google.common.primitives.Bytes;
+import io.leasehold.structures.internal.replicated.protocol.Answer;
+import io.leasehold.structures.internal.replicated.protocol.Command;
+import io.leasehold.structures.internal.replicated.protocol.Decoder;
+import io.leasehold.structures.internal.replicated.protocol.Encoder;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Supplier;
+
+/// Applies a group's entries to its contents, each command once. Only the applier changes it.
+public final class Machine {
+    private final Contents contents;
+    private final KeptAnswers kept = new KeptAnswers();
+    /// The pieces of a long command so far. Its leader appends nothing between them, so any other entry abandons them.
+    private final List<byte[]> pieces = new ArrayList<>();
+    private volatile long timeMicros;
+
+    public Machine(Contents contents) {
+        this.contents = contents;
+    }
+
+    public Contents contents() {
+        return contents;
+    }
+
+    /// The time of the log. It grows with each entry, even if the leader's clock goes back.
+    public long timeMicros() {
+        return timeMicros;
+    }
+
+    /// Returns an answer for each item.
+    public List<Answer> apply(Entry entry, long index) {
+        timeMicros = Math.max(timeMicros + 1, entry.timeMicros());
+        Moment now = new Moment(index, timeMicros, entry.roomBytes());
+        kept.forgetOld(now.timeMicros);
+        contents.advance(now);
+        if (entry.items().stream().noneMatch(item -> item instanceof Entry.Piece piece && !piece.isFirst())) {
+            pieces.clear();
+        }
+        List<Answer> answers = new ArrayList<>(entry.items().size());
+        for (Entry.Item item : entry.items()) {
+            answers.add(switch (item) {
+                case Entry.Run(Command command) -> run(command, now);
+                case Entry.Piece piece -> add(piece, now);
+                case Entry.Authorise _ -> new Answer.Value(0);
+                case Entry.Attach attach -> {
+                    contents.attach(attach, now);
+                    yield new Answer.Value(0);
+                }
+            });
+        }
+        contents.flush();
+        return answers;
+    }
+
+    private Answer add(Entry.Piece piece, Moment now) {
+        if (pieces.isEmpty() && !piece.isFirst()) {
+            return new Answer.Unsure();
+        }
+        pieces.add(piece.bytes());
+        if (!piece.isLast()) {
+            return new Answer.Value(0);
+        }
+        Command command = Decoder.read(Bytes.concat(pieces.toArray(byte[][]::new)), Command::decode);
+        pieces.clear();
+        return run(command, now);
+    }
+
+    private Answer run(Command command, Moment now) {
+        if (command.sequence() == 0) {
+            return contents.execute(command.slot(), command.operation(), now);
+        }
+        Answer earlier = kept.instead(command);
+        if (earlier != null) {
+            return earlier;
+        }
+        Answer answer = contents.execute(command.slot(), command.operation(), now);
+        kept.keep(command, answer, now.timeMicros);
+        return answer;
+    }
+
+    /// The state after the last entry. The caller must release it.
+    public Image capture() {
+        byte[] header = new Encoder().i64(timeMicros).list(pieces, Encoder::bytes).toBytes();
+        return Image.concat(List.of(Image.of(List.of(header)), kept.capture(), contents.capture()));
+    }
+
+    /// Reads the records of an image into a machine that is new.
+    public void load(Supplier<byte[]> records) {
+        pieces.addAll(Decoder.read(records.get(), in -> {
+            timeMicros = in.i64();
+            return in.list(Decoder::bytes);
+        }));
+        kept.load(records);
+        contents.load(records);
+    }
+
+    /// Frees the memory of the node that it takes.
+    public void destroy() {
+        contents.destroy();
+    }
+}

@@ -1,0 +1,23 @@
+package io.leasehold.replication.state;
+
+/// What the items of one entry share. Only the applier uses it.
+final class Moment {
+    final long index;
+    final long timeMicros;
+    private long roomBytes;
+
+    Moment(long index, long timeMicros, long roomBytes) {
+        this.index = index;
+        this.timeMicros = timeMicros;
+        this.roomBytes = roomBytes;
+    }
+
+    /// Takes room for a change, and returns whether there was enough. A change that does not grow always fits.
+    boolean reserve(long bytes) {
+        if (bytes > 0 && bytes > roomBytes) {
+            return false;
+        }
+        roomBytes -= bytes;
+        return true;
+    }
+}

@@ -1,0 +1,198 @@
+package io.leasehold.replication.state;
+
+import io.leasehold.lease.NoSuchNameException;
+import io.leasehold.structures.internal.map.MapScan;
+import io.leasehold.structures.internal.map.ReplicaTable;
+import io.leasehold.structures.internal.replicated.protocol.Decoder;
+import io.leasehold.structures.internal.replicated.protocol.Encoder;
+import io.leasehold.structures.internal.replicated.protocol.Spec;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// The rows of one structure. It gathers the changes of an entry, and writes them to the table together. Only the applier changes it.
+final class Rows {
+    /// What a row takes of the node besides its key and its bytes: the block's header and rounding, and its share of the index.
+    private static final int OVERHEAD_BYTES = 96;
+    /// The rows of one entry are written early when they take so much of the Java heap.
+    private static final long TOUCHED_BYTES_MAX = 8 << 20;
+    private static final int LOAD_ROWS = 1024;
+    private static final byte[] ABSENT = {};
+
+    private final Tables tables;
+    private final String heap;
+    private final ReplicaTable table;
+    private final Map<Key, Touched> touched = new HashMap<>();
+    private long touchedBytes;
+    private volatile long storedBytes;
+    /// While a snapshot is being written: what each key that has changed since held before.
+    private volatile @Nullable Map<Key, byte[]> before;
+    private volatile boolean isDestroyed;
+
+    /// Bytes that compare by content.
+    @SuppressWarnings("ArrayRecordComponent") // The methods below make it a value.
+    record Key(byte[] bytes) implements Comparable<Key> {
+        @Override
+        public boolean equals(@Nullable Object other) {
+            return other instanceof Key key && Arrays.equals(bytes, key.bytes);
+        }
+
+        @Override
+        public int hashCode() {
+            return Arrays.hashCode(bytes);
+        }
+
+        @Override
+        public int compareTo(Key other) {
+            return Arrays.compare(bytes, other.bytes);
+        }
+    }
+
+    private static final class Touched {
+        final byte @Nullable [] stored;
+        byte @Nullable [] row;
+        boolean hasChanged;
+
+        Touched(byte @Nullable [] stored) {
+            this.stored = stored;
+            row = stored;
+        }
+    }
+
+    Rows(Tables tables, Spec spec, int seed) {
+        this.tables = tables;
+        heap = tables.heapFor(spec);
+        table = tables.create(heap, seed);
+    }
+
+    String heap() {
+        return heap;
+    }
+
+    long storedBytes() {
+        return storedBytes;
+    }
+
+    static long bytesOf(byte[] key, byte @Nullable [] row) {
+        return row == null ? 0 : (long) OVERHEAD_BYTES + key.length + row.length;
+    }
+
+    byte @Nullable [] get(byte[] key) {
+        return touch(key).row;
+    }
+
+    private Touched touch(byte[] key) {
+        if (touchedBytes > TOUCHED_BYTES_MAX) {
+            flush();
+        }
+        return touched.computeIfAbsent(new Key(key), _ -> {
+            byte[] stored = tables.<byte @Nullable []>get(() -> table.get(key));
+            touchedBytes += bytesOf(key, stored);
+            return new Touched(stored);
+        });
+    }
+
+    /// Sets the row of a key, or removes it.
+    void set(byte[] key, byte @Nullable [] row) {
+        Touched entry = touch(key);
+        grow(bytesOf(key, row) - bytesOf(key, entry.row));
+        entry.row = row;
+        entry.hasChanged = true;
+    }
+
+    private void grow(long bytes) {
+        storedBytes = storedBytes + bytes;
+        tables.noteGrowth(bytes);
+    }
+
+    void flush() {
+        List<byte[]> keys = new ArrayList<>();
+        List<byte @Nullable []> rows = new ArrayList<>();
+        Map<Key, byte[]> images = before;
+        touched.forEach((key, entry) -> {
+            if (entry.hasChanged) {
+                if (images != null) {
+                    images.putIfAbsent(key, Objects.requireNonNullElse(entry.stored, ABSENT));
+                }
+                keys.add(key.bytes);
+                rows.add(entry.row);
+            }
+        });
+        tables.run(() -> table.setAll(keys, rows));
+        touched.clear();
+        touchedBytes = 0;
+    }
+
+    /// The rows as they are now. The scan leaves out each key that has changed by the time it has read it, and the end of the image adds
+    /// what those held. A key that changes after the scan has passed it thus appears twice, with the same row.
+    Image capture() {
+        Map<Key, byte[]> images = new ConcurrentHashMap<>();
+        before = images;
+        return new Image() {
+            @Override
+            public void writeTo(Consumer<byte[]> records) {
+                ReplicaTable.Scan scan = new ReplicaTable.Scan();
+                for (List<MapScan.Found<byte[], byte[]>> group = next(scan); !group.isEmpty(); group = next(scan)) {
+                    group.stream().filter(found -> !images.containsKey(new Key(found.key().value())))
+                            .forEach(found -> records.accept(recordOf(found.key().value(), found.value().value())));
+                }
+                release();
+                images.forEach((key, row) -> {
+                    if (row.length > 0) {
+                        records.accept(recordOf(key.bytes, row));
+                    }
+                });
+                records.accept(ABSENT);
+            }
+
+            @Override
+            public void release() {
+                before = null;
+            }
+        };
+    }
+
+    private List<MapScan.Found<byte[], byte[]>> next(ReplicaTable.Scan scan) {
+        try {
+            return tables.get(() -> scan.next(table));
+        } catch (NoSuchNameException | IllegalStateException e) {
+            throw isDestroyed ? new CancellationException("the structure was dropped") : e;
+        }
+    }
+
+    private static byte[] recordOf(byte[] key, byte[] row) {
+        return new Encoder().bytes(key).bytes(row).toBytes();
+    }
+
+    /// Reads the records of an image, and shows each key to `index` once.
+    void load(Supplier<byte[]> records, BiConsumer<byte[], byte[]> index) {
+        for (byte[] record = records.get(); record.length > 0; record = records.get()) {
+            List<byte[]> pair = Decoder.read(record, in -> List.of(in.bytes(), in.bytes()));
+            if (get(pair.getFirst()) == null) {
+                set(pair.getFirst(), pair.getLast());
+                touchedBytes += record.length;
+                index.accept(pair.getFirst(), pair.getLast());
+            }
+            if (touched.size() >= LOAD_ROWS) {
+                flush();
+            }
+        }
+        flush();
+    }
+
+    void destroy() {
+        isDestroyed = true;
+        grow(-storedBytes);
+        table.close();
+        tables.destroy(heap);
+    }
+}

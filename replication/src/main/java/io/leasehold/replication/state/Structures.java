@@ -1,0 +1,144 @@
+package io.leasehold.replication.state;
+
+import com.google.common.collect.Range;
+import com.google.common.collect.RangeSet;
+import com.google.common.collect.TreeRangeSet;
+import io.leasehold.structures.internal.replicated.protocol.Answer;
+import io.leasehold.structures.internal.replicated.protocol.Decoder;
+import io.leasehold.structures.internal.replicated.protocol.Encoder;
+import io.leasehold.structures.internal.replicated.protocol.Operation;
+import io.leasehold.structures.internal.replicated.protocol.Spec;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// The structures of a group, by their slots. Only the applier changes them, and other threads may use the public methods.
+public final class Structures extends Contents {
+    /// What an empty structure takes of the node: its root, its first subtable and its first chunks.
+    private static final long EMPTY_BYTES = 64 << 10;
+
+    private final Tables tables;
+    /// In the order of the slots, so that all replicas expire alike.
+    private final Map<Integer, Held> bySlot = new ConcurrentSkipListMap<>();
+    private final RangeSet<Integer> dropped = TreeRangeSet.create();
+    private final Set<Held> touched = new LinkedHashSet<>();
+    /// No structure has anything due before this.
+    private volatile long dueMicros = Long.MAX_VALUE;
+
+    public Structures(Tables tables) {
+        this.tables = tables;
+    }
+
+    public @Nullable Held find(int slot) {
+        return bySlot.get(slot);
+    }
+
+    public Set<Integer> slots() {
+        return Set.copyOf(bySlot.keySet());
+    }
+
+    /// When an entry should next be appended, even an empty one, so that keys expire and claims lapse.
+    public long dueMicros() {
+        return dueMicros;
+    }
+
+    public long storedBytes() {
+        return bySlot.values().stream().mapToLong(held -> EMPTY_BYTES + held.rows.storedBytes()).sum();
+    }
+
+    @Override
+    void advance(Moment now) {
+        if (dueMicros <= now.timeMicros) {
+            for (Held held : bySlot.values()) {
+                if (held.dueMicros() <= now.timeMicros) {
+                    held.expire(now);
+                    touched.add(held);
+                }
+            }
+            findDue();
+        }
+    }
+
+    private void findDue() {
+        dueMicros = bySlot.values().stream().mapToLong(Held::dueMicros).min().orElse(Long.MAX_VALUE);
+    }
+
+    @Override
+    void attach(Entry.Attach attach, Moment now) {
+        if (!bySlot.containsKey(attach.slot()) && !dropped.contains(attach.slot()) && now.reserve(EMPTY_BYTES)) {
+            add(attach);
+        }
+    }
+
+    private Held add(Entry.Attach attach) {
+        Held held = Held.create(attach, tables);
+        tables.noteGrowth(EMPTY_BYTES);
+        bySlot.put(attach.slot(), held);
+        return held;
+    }
+
+    @Override
+    Answer execute(int slot, Operation operation, Moment now) {
+        if (operation instanceof Operation.Drop) {
+            dropped.add(Range.closedOpen(slot, slot + 1));
+            remove(slot);
+            return new Answer.Value(0);
+        }
+        Held held = bySlot.get(slot);
+        if (held == null) {
+            // The leader attaches a structure before its first command, so only a lack of room leaves a slot empty.
+            return dropped.contains(slot) ? new Answer.Missing("it was destroyed") : new Answer.Full();
+        }
+        touched.add(held);
+        return held.execute(operation, now);
+    }
+
+    private void remove(int slot) {
+        Held held = bySlot.remove(slot);
+        if (held != null) {
+            touched.remove(held);
+            tables.noteGrowth(-EMPTY_BYTES);
+            held.rows.destroy();
+        }
+    }
+
+    @Override
+    void flush() {
+        for (Held held : touched) {
+            held.rows.flush();
+            dueMicros = Math.min(dueMicros, held.dueMicros());
+        }
+        touched.clear();
+    }
+
+    @Override
+    Image capture() {
+        Encoder header = new Encoder().list(dropped.asRanges(), (out, range) -> out.i32(range.lowerEndpoint()).i32(range.upperEndpoint()))
+                .list(bySlot.values(), (out, held) -> held.spec().encode(out.i32(held.origin.slot()).i32(held.origin.seed())));
+        return Image.concat(Stream.concat(Stream.of(Image.of(List.of(header.toBytes()))), bySlot.values().stream().map(Held::capture))
+                .toList());
+    }
+
+    @Override
+    void load(Supplier<byte[]> records) {
+        Decoder.read(records.get(), in -> {
+            dropped.addAll(in.list(each -> Range.closedOpen(each.i32(), each.i32())));
+            return in.list(each -> {
+                int slot = each.i32();
+                int seed = each.i32();
+                return new Entry.Attach(slot, Spec.decode(each), seed);
+            });
+        }).forEach(attach -> add(attach).load(records));
+        findDue();
+    }
+
+    @Override
+    void destroy() {
+        slots().forEach(this::remove);
+    }
+}

@@ -1,0 +1,104 @@
+package io.leasehold.replication.state;
+
+import com.google.common.util.concurrent.Uninterruptibles;
+import io.leasehold.lease.AccessPolicy;
+import io.leasehold.lease.LeaseException;
+import io.leasehold.lease.NoSuchNameException;
+import io.leasehold.lease.Session;
+import io.leasehold.structures.internal.map.ReplicaTable;
+import io.leasehold.structures.internal.replicated.protocol.Spec;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.HexFormat;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/// The applier's access to the memory of its node. Thread-safe.
+///
+/// A failure of that memory is never the result of a command, since other replicas would not share it. Each step is therefore repeated
+/// until it succeeds, which is safe because all are idempotent.
+public final class Tables {
+    private static final System.Logger LOG = System.getLogger(Tables.class.getName());
+    private static final Duration PAUSE = Duration.ofMillis(50);
+    private static final int ATTEMPTS_PER_WARNING = 100;
+
+    private final Session session;
+    private final RandomGenerator random;
+    private final AtomicLong storedBytes = new AtomicLong();
+    private volatile boolean isClosed;
+
+    /// @param session the only one that may write replicas
+    public Tables(Session session, RandomGenerator random) {
+        this.session = session;
+        this.random = random;
+    }
+
+    /// What the replicas of all groups store at this node.
+    public long storedBytes() {
+        return storedBytes.get();
+    }
+
+    void noteGrowth(long bytes) {
+        storedBytes.addAndGet(bytes);
+    }
+
+    /// A name that no other copy of the structure has had, so that an authority never leads a client to one that is still loading.
+    String heapFor(Spec spec) {
+        return ReplicaTable.HEAP_PREFIX + HexFormat.of().toHexDigits(random.nextLong()) + "." + spec.target().kind() + "/" + spec.name();
+    }
+
+    /// The structure that a replica's heap holds, as the policy knows it.
+    public static AccessPolicy.Target targetOf(String heap) {
+        int slash = heap.indexOf('/', ReplicaTable.HEAP_PREFIX.length());
+        boolean isMemory = slash >= 0 && heap.substring(0, slash).endsWith("." + AccessPolicy.Kind.NAMED);
+        return new AccessPolicy.Target(isMemory ? AccessPolicy.Kind.NAMED : AccessPolicy.Kind.HEAP, heap.substring(slash + 1));
+    }
+
+    ReplicaTable create(String heap, int seed) {
+        return get(() -> ReplicaTable.create(session.successor(Duration.ZERO), heap, seed));
+    }
+
+    void destroy(String heap) {
+        run(() -> {
+            try {
+                session.successor(Duration.ZERO).destroyHeap(heap);
+            } catch (NoSuchNameException _) {
+                // An earlier attempt has succeeded.
+            }
+        });
+    }
+
+    void run(Runnable step) {
+        Runnable _ = get(() -> {
+            step.run();
+            return step;
+        });
+    }
+
+    /// Repeats `step` until it succeeds.
+    ///
+    /// @throws CancellationException if the node closes first
+    <T extends @Nullable Object> T get(Supplier<T> step) {
+        for (int attempt = 1; !isClosed; attempt++) {
+            try {
+                return step.get();
+            } catch (NoSuchNameException e) {
+                throw e;
+            } catch (LeaseException e) {
+                if (attempt % ATTEMPTS_PER_WARNING == 2) {
+                    LOG.log(Level.WARNING, "a replica waits until it can apply its log: {0}", e.getMessage());
+                }
+                Uninterruptibles.sleepUninterruptibly(PAUSE);
+            }
+        }
+        throw new CancellationException("the node is closing");
+    }
+
+    /// Ends all steps.
+    public void close() {
+        isClosed = true;
+    }
+}

@@ -1,0 +1,207 @@
+package io.leasehold.replication;
+
+import static io.leasehold.replication.TestCluster.LONG;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
+
+import com.google.common.collect.Iterators;
+import com.google.common.collect.Maps;
+import com.google.common.io.MoreFiles;
+import com.google.common.io.RecursiveDeleteOption;
+import io.leasehold.lease.CapacityException;
+import io.leasehold.lease.DurableNode;
+import io.leasehold.lease.LeaseException;
+import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.structures.Codec;
+import io.leasehold.structures.Leasehold;
+import io.leasehold.structures.Members;
+import io.leasehold.structures.RemoteHashMap;
+import io.leasehold.testkit.Await;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Nodes stop, return, leave and join under a client's open handles. The trials do the same to real processes, and less politely.
+@Timeout(180)
+final class FailoverTest {
+    private static final int GROUP = 1;
+
+    private TestCluster cluster;
+    private Leasehold client;
+    private RemoteHashMap<Integer, byte[]> map;
+
+    @BeforeEach
+    void start(@TempDir Path root) {
+        cluster = new TestCluster(root, 3);
+        client = cluster.connect();
+        map = client.map("map", Codec.INT, Codec.BYTES).timeout(LONG).replicas(3).open();
+    }
+
+    @AfterEach
+    void close() {
+        cluster.close();
+    }
+
+    /// Overwrites 100 entries until the log is past two snapshots.
+    private void outgrowTheLog() {
+        for (int round = 1; round <= 30; round++) {
+            byte[] value = new byte[8 << 10];
+            value[0] = (byte) round;
+            map.putAll(Maps.toMap(IntStream.range(0, 100).boxed().toList(), _ -> value));
+        }
+    }
+
+    private void assertOutgrown() {
+        assertThat(map.values()).hasSize(100).allMatch(value -> value[0] == 30);
+    }
+
+    private long logBytes(int node) {
+        try (Stream<Path> files = Files.walk(cluster.directory(node))) {
+            return files.mapToLong(file -> file.toFile().length()).sum();
+        } catch (IOException | UncheckedIOException _) {
+            // A file was deleted under the walk.
+            return Long.MAX_VALUE;
+        }
+    }
+
+    @Test
+    void handlesAndIteratorsOutliveEachNodeInTurn() {
+        var queue = client.queue("queue", Codec.INT).timeout(LONG).replicasOn(0, 1, 2).open();
+        map.putAll(Maps.toMap(IntStream.range(0, 3000).boxed().toList(), _ -> new byte[1]));
+        Iterator<Integer> keys = map.keySet().iterator();
+        List<Integer> met = new ArrayList<>();
+        for (int turn = 0; turn < 3; turn++) {
+            CompletableFuture<Integer> blocked = queue.async().take();
+            int leader = TestCluster.leader(client, GROUP);
+            cluster.stop(leader);
+            Iterators.addAll(met, Iterators.limit(keys, 1000));
+            map.put(0, new byte[turn]);
+            assertThat(map.get(0)).hasSize(turn);
+            queue.add(turn);
+            assertThat(blocked).succeedsWithin(LONG).isEqualTo(turn);
+            cluster.start(leader);
+        }
+        assertThat(met).doesNotHaveDuplicates().hasSize(3000);
+        assertThat(keys).isExhausted();
+    }
+
+    @Tag("long")
+    @Test
+    void withoutAMajorityCallsFailInTime_andSayWhetherTheyMayHaveHappened() {
+        var counter = client.counter("counter").timeout(Duration.ofSeconds(2)).replicasOn(0, 1, 2).open();
+        var patient = client.counter("counter").timeout(LONG).open();
+        patient.set(10);
+        int leader = TestCluster.leader(client, GROUP);
+        List<Integer> followers = List.of((leader + 1) % 3, (leader + 2) % 3);
+        followers.forEach(cluster::stop);
+
+        LeaseException first = catchThrowableOfType(LeaseException.class, counter::incrementAndGet);
+        assertThatThrownBy(counter::incrementAndGet).isInstanceOfSatisfying(NodeUnavailableException.class,
+                e -> assertThat(e.effect()).isEqualTo(LeaseException.Effect.NONE));
+        assertThatThrownBy(counter::get).isInstanceOf(NodeUnavailableException.class);
+
+        cluster.start(followers.getFirst());
+        assertThat(patient.get()).isBetween(10L, first.effect() == LeaseException.Effect.UNKNOWN ? 11L : 10L);
+    }
+
+    @Test
+    void aNodeThatWasAwayCatchesUpFromASnapshot_andTheLogStaysBounded() {
+        cluster.stop(2);
+        outgrowTheLog();
+        Await.until(LONG, "the log has shrunk", () -> logBytes(0) < 22 << 20);
+        cluster.start(2);
+        TestCluster.awaitInSync(client, GROUP, 0, 1, 2);
+
+        // Once the others are gone, only what node 2 has received is left.
+        client.members().remove(0);
+        client.members().remove(1);
+        assertThat(CompletableFuture.allOf(cluster.node(0).whenEnded(), cluster.node(1).whenEnded())).succeedsWithin(LONG);
+        assertOutgrown();
+        cluster.stop(2);
+        cluster.start(2);
+        assertOutgrown();
+    }
+
+    @Tag("long")
+    @Test
+    void aNodeWithAnEmptyDirectoryIsRefused_untilItReplacesItsFormerSelf() throws IOException {
+        outgrowTheLog();
+        TestCluster.awaitInSync(client, GROUP, 0, 1, 2);
+        cluster.stop(2);
+        MoreFiles.deleteRecursively(cluster.directory(2), RecursiveDeleteOption.ALLOW_INSECURE);
+        assertThat(cluster.start(2).whenEnded()).failsWithin(LONG).withThrowableThat().withMessageContaining("members remove 2");
+
+        client.members().remove(2);
+        Await.until(LONG, "it has left", () -> client.members().list().size() == 2);
+        cluster.start(2);
+        client.members().add(2, cluster.addresses().get(2));
+        TestCluster.awaitInSync(client, GROUP, 0, 1, 2);
+        TestCluster.awaitInSync(client, 0, 0, 1, 2);
+        cluster.stop(0);
+        map.put(0, map.get(0));
+        assertOutgrown();
+    }
+
+    @Tag("long")
+    @Test
+    void aSingleReplicaMovesToANewMember_whichItsClientHasNeverHeardOf() {
+        var counter = client.counter("single").timeout(LONG).replicasOn(2).open();
+        counter.set(7);
+        IntStream.range(0, 2).forEach(node -> client.counter("load " + node).replicasOn(node).open());
+        client.members().add(3, cluster.reserve());
+        cluster.start(3);
+        Await.until(LONG, "it has joined", () -> client.members().list().getLast().state() == Members.State.ACTIVE);
+        client.members().remove(2);
+        assertThat(cluster.node(2).whenEnded()).succeedsWithin(LONG);
+        assertThat(counter.incrementAndGet()).isEqualTo(8);
+        TestCluster.awaitInSync(client, GROUP, 0, 1, 3);
+        TestCluster.awaitInSync(client, 2, 3);
+    }
+
+    @Tag("long")
+    @Test
+    void leadersSpreadOverTheNodes_andAMapOutgrowsOne() {
+        var wide = client.map("wide", Codec.INT, Codec.BYTES).timeout(LONG).replicas(1).partitions(3).open();
+        var narrow = client.map("narrow", Codec.INT, Codec.BYTES).timeout(LONG).replicas(1).open();
+        IntStream.range(0, 3).forEach(i -> client.counter("counter " + i).replicas(3).open().set(i));
+        Map<Integer, byte[]> entries = Maps.toMap(IntStream.range(0, 600).boxed().toList(), _ -> new byte[64 << 10]);
+        assertThatThrownBy(() -> narrow.putAll(entries)).isInstanceOf(CapacityException.class).hasMessageContaining("--memory");
+        assertThat(narrow.delete(narrow.keySet().iterator().next())).as("a full map can shrink").isTrue();
+        client.destroyMap("narrow");
+        Await.until(LONG, "all know of the room", () -> client.members().list().stream().allMatch(one -> one.roomBytes() > 30 << 20));
+        wide.putAll(entries);
+        assertThat(wide).hasSize(entries.size());
+        Await.until(LONG, "each node leads a group of three", () -> client.members().list().stream().allMatch(member -> member.replicas()
+                .stream().anyMatch(replica -> replica.group() > 0 && replica.voters().size() == 3 && replica.leader() == member.node())));
+    }
+
+    @Tag("long")
+    @Test
+    void aDirectoryOfAnotherClusterIsRefused(@TempDir Path elsewhere) {
+        try (TestCluster other = new TestCluster(elsewhere, 3)) {
+            other.connect().counter("any").replicas(3).open();
+            TestCluster.awaitInSync(other.connect(), GROUP, 0, 1, 2);
+            other.stop(2);
+            TestCluster.awaitInSync(client, GROUP, 0, 1, 2);
+            cluster.stop(2);
+            assertThatThrownBy(() -> DurableNode.start(cluster.options(2), other.directory(2), cluster.addresses()))
+                    .isInstanceOf(UncheckedIOException.class).hasMessageContaining("another cluster");
+        }
+    }
+}
