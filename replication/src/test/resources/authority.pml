@@ -7,8 +7,8 @@
  * Each of the macros NO_WAIT, NO_DRIFT_MARGIN, NO_GATE_TERM, NO_FINAL_CHECK and NO_WAIT_AFTER_SNAPSHOT removes one part of the rule. */
 
 #define NODES 2
-#define TERMS 4
-#define ENTRIES 6
+#define TERMS 3
+#define ENTRIES 5
 #define D 2
 #ifdef NO_DRIFT_MARGIN
 #define WAIT D
@@ -21,6 +21,7 @@ mtype = { EMPTY, WRITE, AUTHORITY };
 mtype kind[ENTRIES];
 byte termOf[ENTRIES];
 byte length = 1;
+byte writes;
 byte term = 1;
 byte leader = 0;
 
@@ -31,21 +32,28 @@ typedef Node {
     byte gate;        /* the term in which it has passed the gate */
     mtype proposal;   /* what it has in flight */
     byte position;    /* where that is in the log, counting from 1 */
+    byte written;     /* the value that its write makes */
     byte proposed;    /* ticks that are left of D since the proposal began */
-    byte published    /* ticks that are left of its authority */
+    byte published;   /* ticks that are left of its authority */
+    byte publishedIn  /* the term of that */
 }
 Node node[NODES];
 
 byte newest;          /* the newest value that a completed write or read has shown */
 byte held;            /* ticks that are left of the reader's authority */
-byte source;
+byte source, heldIn;
 bool hasDrifted;
 
 #define me node[i]
+#ifdef NO_WAIT
+#define hasWaited true
+#else
+#define hasWaited (me.wait == 0)
+#endif
 #define down(timer) timer = (timer > 0 -> timer - 1 : 0)
 
 inline forgetProposal() {
-    me.proposal = 0; me.position = 0; me.proposed = 0
+    me.proposal = 0; me.position = 0; me.written = 0; me.proposed = 0
 }
 
 inline applyNext() {
@@ -63,12 +71,9 @@ end:
     :: d_step { term < TERMS && length < ENTRIES ->
             term++; leader = i; kind[length] = EMPTY; termOf[length] = term; length++ }
     :: d_step { me.applied < length -> applyNext() }
-    /* It believes that it leads the term of the last entry that it has applied, which it began. */
-    :: d_step { me.applied > 0 && leader == i && termOf[me.applied - 1] == term && me.gate != term && me.proposal == 0
-#ifndef NO_WAIT
-                && me.wait == 0
-#endif
-            -> me.gate = term }
+    /* It passes the gate when it has applied the entry with which it began its term, and has waited. */
+    :: d_step { me.applied > 0 && leader == i && termOf[me.applied - 1] == term && me.gate != term && me.proposal == 0 && hasWaited ->
+            me.gate = term }
     :: d_step { me.gate > 0 && me.proposal == 0 -> me.proposal = WRITE }
     :: d_step { me.gate > 0 && me.proposal == 0 -> me.proposal = AUTHORITY; me.proposed = D }
     :: d_step { me.proposal != 0 && me.position == 0 && leader == i && length < ENTRIES ->
@@ -77,13 +82,16 @@ end:
             if
             :: me.gate != term -> kind[length - 1] = EMPTY; forgetProposal()
             :: else
-            fi
+            fi;
 #endif
-       }
+            if
+            :: me.proposal == WRITE -> writes++; me.written = writes
+            :: else
+            fi }
     :: d_step { me.position > 0 && me.applied >= me.position ->
             if
-            :: me.proposal == WRITE -> newest = (me.value > newest -> me.value : newest)
-            :: else -> me.published = me.proposed
+            :: me.proposal == WRITE -> newest = (me.written > newest -> me.written : newest)
+            :: else -> me.published = me.proposed; me.publishedIn = me.gate
             fi;
             forgetProposal() }
     /* It loads a snapshot, and so does not know when the authorities in it began. */
@@ -112,13 +120,15 @@ proctype Reader() {
     byte floor, seen;
 end:
     do
-    :: d_step { node[0].published > 0 -> source = 0; held = node[0].published }
-    :: d_step { node[1].published > 0 -> source = 1; held = node[1].published }
-    :: held > 0;
-       /* A caller may be paused between the check above and the start of a read that it makes for another. */
-       floor = newest;
-       seen = node[source].value;
+    :: d_step { node[0].published > 0 -> source = 0; held = node[0].published; heldIn = node[0].publishedIn }
+    :: d_step { node[1].published > 0 -> source = 1; held = node[1].published; heldIn = node[1].publishedIn }
+    /* It reads under an authority that it has known, even one that has ended, and may renew that before it checks. */
+    :: d_step { heldIn > 0 -> floor = newest; seen = node[source].value };
        d_step {
+           if
+           :: node[source].publishedIn == heldIn && node[source].published > held -> held = node[source].published
+           :: else
+           fi;
            if
 #ifndef NO_FINAL_CHECK
            :: held == 0

@@ -61,8 +61,13 @@ public final class Cluster implements AutoCloseable {
     ///
     /// @throws IllegalArgumentException if the list is empty, or an address is malformed or repeated
     public static Cluster parse(String nodes) {
+        return parse(nodes, SessionOptions.defaults());
+    }
+
+    /// As [#parse(String)], for sessions with `options`: a plain `host:port` has the provider of their device.
+    public static Cluster parse(String nodes, SessionOptions options) {
         List<EndpointAddress> addresses = Stream.of(nodes.split("[,;\\s]+")).filter(node -> !node.isEmpty())
-                .map(EndpointAddress::parse).toList();
+                .map(node -> EndpointAddress.parse(node, options.device().provider())).toList();
         if (addresses.isEmpty() || Set.copyOf(addresses).size() < addresses.size()) {
             throw new IllegalArgumentException("'" + nodes + "' must list each node once, as db1:7471,db2:7471");
         }

@@ -92,7 +92,7 @@ record NodeArguments(@Nullable Path conf, long memoryBytes, DeviceOptions device
 
     private static List<String> members(String list) {
         return Cluster.parse(list).members().stream()
-                .map(member -> new HostPort(member.address().host(), OptionalInt.of(member.address().port())).toString()).toList();
+                .map(member -> new HostPort(member.address().host(), OptionalInt.of(member.address().port())).text()).toList();
     }
 
     /// These arguments with the node's own address from `--members`, as far as the command line does not set one.

@@ -50,7 +50,7 @@ public final class AsyncRemoteQueue<E> {
     /// As [RemoteQueue#offer(Object, long, java.util.concurrent.TimeUnit)].
     public CompletableFuture<Boolean> offer(E element, Duration timeout) {
         long nanos = Durations.nanos(timeout);
-        Blocking<E> producers = queue.producers();
+        Blocking producers = queue.producers();
         return workers.write(producers.throughOutages(nanos, () -> queue.tryOffer(element, nanos == 0)), nanos, Boolean.FALSE,
                 producers.waiters());
     }
@@ -81,7 +81,7 @@ public final class AsyncRemoteQueue<E> {
 
     private <T> CompletableFuture<@Nullable T> await(Supplier<@Nullable T> attempt, Duration timeout, Consumer<@Nullable T> undelivered) {
         long nanos = Durations.nanos(timeout);
-        Blocking<E> consumers = queue.consumers();
+        Blocking consumers = queue.consumers();
         return workers.<@Nullable T>attempt(consumers.throughOutages(nanos, attempt), nanos, null, undelivered, consumers.waiters());
     }
 

@@ -191,10 +191,10 @@ public final class Leasehold implements AutoCloseable {
         ///
         /// @throws IllegalArgumentException if the list is empty, or an address is malformed or repeated
         public Builder nodes(String nodes) {
-            // A fixed list holds nothing that needs closing.
-            Cluster listed = Cluster.parse(nodes);
-            if (listed.members().size() > 1) {
-                return cluster(listed);
+            if (Cluster.parse(nodes).members().size() > 1) {
+                // A fixed list holds nothing that needs closing.
+                target = builder -> builder.connectTo(Cluster.parse(nodes, builder.options));
+                return this;
             }
             String node = CharMatcher.anyOf(",;").or(CharMatcher.whitespace()).trimFrom(nodes);
             target = builder -> builder.watched(new Leasehold(Session.connect(node, builder.options), () -> { }), null);
@@ -204,8 +204,12 @@ public final class Leasehold implements AutoCloseable {
         /// Connects to a cluster, such as one found by [io.leasehold.lease.Discovery], which the caller closes after the client.
         public Builder cluster(Cluster cluster) {
             Objects.requireNonNull(cluster, "cluster");
-            target = builder -> builder.watched(new Leasehold(Session.connect(cluster, builder.options), () -> { }), cluster);
+            target = builder -> builder.connectTo(cluster);
             return this;
+        }
+
+        private Leasehold connectTo(Cluster cluster) {
+            return watched(new Leasehold(Session.connect(cluster, options), () -> { }), cluster);
         }
 
         /// Starts a node in this process, which ends with the client.

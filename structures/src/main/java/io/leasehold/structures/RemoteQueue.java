@@ -81,8 +81,8 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
 
     private final String name;
     private final QueueStore<E> store;
-    private final Blocking<E> consumers;
-    private final Blocking<E> producers;
+    private final Blocking consumers;
+    private final Blocking producers;
     private final QueueSearch<E> search;
     private final QueueShape shape;
     /// Elements that were taken, not claimed, for a caller that could not be given them; the next caller gets them.
@@ -303,11 +303,11 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
         return shape.isAcknowledged();
     }
 
-    Blocking<E> consumers() {
+    Blocking consumers() {
         return consumers;
     }
 
-    Blocking<E> producers() {
+    Blocking producers() {
         return producers;
     }
 

@@ -60,6 +60,11 @@ public record HostPort(String host, OptionalInt port) {
         return port;
     }
 
+    /// The text that [#parse] reads.
+    public String text() {
+        return port.isEmpty() ? host : (host.contains(":") && !host.startsWith("[") ? "[" + host + "]" : host) + ":" + port.getAsInt();
+    }
+
     /// The host, followed by the port if there is one; neither is checked.
     static List<String> split(String text) {
         Matcher parts = WITH_PORT.matcher(text);

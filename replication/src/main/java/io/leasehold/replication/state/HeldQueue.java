@@ -14,6 +14,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Objects;
 import java.util.SequencedMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 
@@ -23,7 +24,7 @@ final class HeldQueue extends Held {
     /// By their ids, the one that lapses first at the front.
     private final SequencedMap<Long, Claim> claims = new LinkedHashMap<>();
     private long nextId;
-    private volatile long waitingCount;
+    private final AtomicLong waitingCount = new AtomicLong();
 
     private record Claim(long id, long receipt, long lapseMicros) {
     }
@@ -34,7 +35,7 @@ final class HeldQueue extends Held {
 
     @Override
     public boolean isReady(boolean forRoom) {
-        return forRoom ? waitingCount < spec().capacity() : waitingCount > 0;
+        return forRoom ? waitingCount.get() < spec().capacity() : waitingCount.get() > 0;
     }
 
     @Override
@@ -55,7 +56,7 @@ final class HeldQueue extends Held {
             case Operation.Put(List<byte[]> elements) -> put(elements, now);
             case Operation.Take(int most) -> take(most, now);
             case Operation.Browse(long after, int most) -> browse(after, most, now);
-            case Operation.Count _ -> new Answer.Value(waitingCount);
+            case Operation.Count _ -> new Answer.Value(waitingCount.get());
             case Operation.Remove(long id) -> remove(id);
             case Operation.Acknowledge(long receipt, List<Long> ids) -> settle(receipt, ids, id -> rows.set(Longs.toByteArray(id), null));
             case Operation.Release(long receipt, long id) -> settle(receipt, List.of(id), this::addWaiting);
@@ -139,12 +140,12 @@ final class HeldQueue extends Held {
 
     private void addWaiting(long id) {
         waiting.add(Range.closedOpen(id, id + 1));
-        waitingCount = waitingCount + 1;
+        waitingCount.incrementAndGet();
     }
 
     private void removeWaiting(long id) {
         waiting.remove(Range.closedOpen(id, id + 1));
-        waitingCount = waitingCount - 1;
+        waitingCount.decrementAndGet();
     }
 
     @Override

@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -33,7 +34,7 @@ final class Rows {
     private final ReplicaTable table;
     private final Map<Key, Touched> touched = new HashMap<>();
     private long touchedBytes;
-    private volatile long storedBytes;
+    private final AtomicLong storedBytes = new AtomicLong();
     /// While a snapshot is being written: what each key that has changed since held before.
     private volatile @Nullable Map<Key, byte[]> before;
     private volatile boolean isDestroyed;
@@ -79,7 +80,7 @@ final class Rows {
     }
 
     long storedBytes() {
-        return storedBytes;
+        return storedBytes.get();
     }
 
     static long bytesOf(byte[] key, byte @Nullable [] row) {
@@ -110,7 +111,7 @@ final class Rows {
     }
 
     private void grow(long bytes) {
-        storedBytes = storedBytes + bytes;
+        storedBytes.addAndGet(bytes);
         tables.noteGrowth(bytes);
     }
 
@@ -191,7 +192,7 @@ final class Rows {
 
     void destroy() {
         isDestroyed = true;
-        grow(-storedBytes);
+        grow(-storedBytes.get());
         table.close();
         tables.destroy(heap);
     }

@@ -100,7 +100,7 @@ public final class ReplicaReader {
                 deadline = deadline != null ? deadline : client.begin(what);
                 after = renew(deadline);
             } else if (after.untilNanos - completedNanos < RENEWAL_NANOS) {
-                startRenewal();
+                CompletableFuture<Void> _ = startRenewal();
             }
             // No other node has led between two authorities of one term.
             if (after != null && after.term == before.term && after.table.equals(before.table) && completedNanos - after.untilNanos < 0) {

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// The first caller polls for a moment. Then all park, and one watch at the node stands in for them. An unreachable node only prolongs
 /// the wait.
-public final class Blocking<E> {
+public final class Blocking {
     /// A watch is renewed after this time, which bounds the harm of one that the node has lost.
     private static final Duration WATCH_MAX = Duration.ofSeconds(20);
     /// Room can also come from a claim that the watched slot does not show.
@@ -48,19 +48,19 @@ public final class Blocking<E> {
     }
 
     /// For a queue whose attempts are too costly to poll with.
-    static <E> Blocking<E> parking(LongSupplier clock, Supplier<CompletableFuture<?>> watches, long outageNanosMax) {
-        return new Blocking<>(clock, null, new Waiters(watches), outageNanosMax);
+    static Blocking parking(LongSupplier clock, Supplier<CompletableFuture<?>> watches, long outageNanosMax) {
+        return new Blocking(clock, null, new Waiters(watches), outageNanosMax);
     }
 
-    private static <E> Blocking<E> polling(Calls<QueueEngine<E>> calls, Function<QueueEngine<E>, Map<Long, Long>> words, Duration watchMax,
+    private static <E> Blocking polling(Calls<QueueEngine<E>> calls, Function<QueueEngine<E>, Map<Long, Long>> words, Duration watchMax,
             long outageNanosMax) {
         Waiters waiters = calls.handle().hasSession() ? new Waiters(() -> watch(calls.handle().engine(), words, watchMax)) : null;
-        return new Blocking<>(calls.handle().engine().memory().clock(), () -> new Backoff(calls.handle().engine().memory()), waiters,
+        return new Blocking(calls.handle().engine().memory().clock(), () -> new Backoff(calls.handle().engine().memory()), waiters,
                 outageNanosMax);
     }
 
     /// For consumers, who wait out any outage.
-    static <E> Blocking<E> forElements(Calls<QueueEngine<E>> calls) {
+    static <E> Blocking forElements(Calls<QueueEngine<E>> calls) {
         QueueEngine<E> queue = calls.handle().engine();
         Duration watchMax = queue.shape().isAcknowledged() && queue.memory().isSpread() ? SPREAD_CLAIMS_WATCH_MAX : WATCH_MAX;
         if (queue.shape().isAcknowledged()) {
@@ -71,7 +71,7 @@ public final class Blocking<E> {
     }
 
     /// For producers, who fail when an outage has lasted for `timeout`.
-    static <E> Blocking<E> forRoom(Calls<QueueEngine<E>> calls, Duration timeout) {
+    static <E> Blocking forRoom(Calls<QueueEngine<E>> calls, Duration timeout) {
         return polling(calls, QueueEngine::front, ROOM_WATCH_MAX, Durations.nanos(timeout));
     }
 

@@ -39,12 +39,12 @@ public final class DirectQueue<E> implements QueueStore<E> {
     }
 
     @Override
-    public Blocking<E> consumers() {
+    public Blocking consumers() {
         return Blocking.forElements(calls);
     }
 
     @Override
-    public Blocking<E> producers() {
+    public Blocking producers() {
         return Blocking.forRoom(calls, timeout);
     }
 
@@ -56,7 +56,7 @@ public final class DirectQueue<E> implements QueueStore<E> {
     @Override
     public Taker<E> taker() {
         return new Taker<>() {
-            /// Once a call has elements, it must not move on to a re-created queue.
+            // Once a call has elements, it must not move on to a re-created queue.
             private @Nullable Handle<QueueEngine<E>> source;
 
             @Override

@@ -22,10 +22,10 @@ public interface QueueStore<E> {
     RetryBudget budget(String operation);
 
     /// Returns a new line for the callers that wait for an element.
-    Blocking<E> consumers();
+    Blocking consumers();
 
     /// Returns a new line for the callers that wait for room.
-    Blocking<E> producers();
+    Blocking producers();
 
     /// Puts elements in order until the queue is full, and returns whether all are in it.
     ///

@@ -82,12 +82,12 @@ public final class ReplicatedQueue<E> implements QueueStore<E> {
     }
 
     @Override
-    public Blocking<E> consumers() {
+    public Blocking consumers() {
         return Blocking.parking(clock(), () -> client.await(place, false), Long.MAX_VALUE);
     }
 
     @Override
-    public Blocking<E> producers() {
+    public Blocking producers() {
         return Blocking.parking(clock(), () -> client.await(place, true), Durations.nanos(timeout));
     }
 
