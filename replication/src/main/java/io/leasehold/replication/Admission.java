@@ -44,7 +44,7 @@ final class Admission {
 
     /// Checks a directory that has joined a cluster against the listed nodes.
     ///
-    /// @throws UncheckedIOException if no fewer of them belong to another cluster than to the directory's, which counts as one
+    /// @throws UncheckedIOException if more of them belong to another cluster than to the directory's
     void requireOwnCluster() {
         long own = data.identity().cluster();
         List<Long> others = clusters();
@@ -65,7 +65,8 @@ final class Admission {
             join(node, cluster.get());
         } else if (2 * (others.size() + 1) > listed.size()) {
             // Any majority of a cluster that has formed includes a node that knows so.
-            data.update(identity -> identity.asFounder(listed.isEmpty() ? List.of(node) : IntStream.range(0, listed.size()).boxed().toList()));
+            List<Integer> founders = listed.isEmpty() ? List.of(node) : IntStream.range(0, listed.size()).boxed().toList();
+            data.update(identity -> identity.asFounder(founders));
         } else {
             explain("node " + node + " waits until most of its members run: " + listed);
         }

@@ -25,14 +25,13 @@ import org.jspecify.annotations.Nullable;
 
 /// Serves the calls of clients and of other nodes. Thread-safe.
 final class Provider implements CallProvider {
-    private static final Response NO_REPLICA = new Response(0, new Answer.NotLeader(-1));
-
     private final Guard guard;
     private final DataDirectory data;
     private final Supplier<@Nullable Groups> groups;
     private final Supplier<Answer.Status> status;
     /// Ratis blocks until it has synced an entry, and a connection's thread must not.
-    private final ExecutorService raftThreads = Executors.newCachedThreadPool(Thread.ofPlatform().daemon().name("leasehold-raft").factory());
+    private final ExecutorService raftThreads =
+            Executors.newCachedThreadPool(Thread.ofPlatform().daemon().name("leasehold-raft").factory());
 
     /// @param groups gives `null` until the node has joined its cluster
     Provider(Guard guard, DataDirectory data, Supplier<@Nullable Groups> groups, Supplier<Answer.Status> status) {
@@ -79,7 +78,7 @@ final class Provider implements CallProvider {
         }
         Proposer proposer = all == null ? null : all.proposer(request.group());
         if (all == null || proposer == null) {
-            return all != null && all.catalogue().isDisbanded(request.group()) ? destroyed() : CompletableFuture.completedFuture(NO_REPLICA);
+            return all != null && all.catalogue().isDisbanded(request.group()) ? destroyed() : now(new Answer.NotLeader(-1));
         }
         if (!proposer.isLeader()) {
             return CompletableFuture.completedFuture(proposer.redirect());

@@ -89,7 +89,8 @@ public final class ReplicationNode implements DurableNode {
     /// As [DurableNode#start].
     ///
     /// @param random unknown to clients
-    static ReplicationNode start(NodeOptions options, Path directory, List<String> members, InstantSource wallClock, RandomGenerator random) {
+    static ReplicationNode start(NodeOptions options, Path directory, List<String> members, InstantSource wallClock,
+            RandomGenerator random) {
         Preconditions.checkArgument(members.isEmpty() || options.node() < members.size(), "the members %s have no address for node %s",
                 members, options.node());
         Preconditions.checkArgument(!options.unprotected(), "a durable node cannot allow unprotected access, which reaches its replicas");

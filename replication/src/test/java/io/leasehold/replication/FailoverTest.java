@@ -13,6 +13,7 @@ import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.DurableNode;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.replication.disk.GroupFiles;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.Members;
@@ -172,6 +173,22 @@ final class FailoverTest {
         assertThat(counter.incrementAndGet()).isEqualTo(8);
         TestCluster.awaitInSync(client, GROUP, 0, 1, 3);
         TestCluster.awaitInSync(client, 2, 3);
+    }
+
+    @Tag("long")
+    @Test
+    void destroyingItsStructuresFreesAGroupThatHasLostItsMajority() {
+        client.counter("lost").timeout(LONG).replicasOn(1, 2).open().set(1);
+        cluster.stop(2);
+        client.members().remove(2);
+        TestCluster.awaitInSync(client, GROUP, 0, 1);
+        assertThat(client.members().list().getLast().state()).isEqualTo(Members.State.LEAVING);
+
+        client.destroyCounter("lost");
+        TestCluster.awaitInSync(client, 0, 0, 1);
+        Await.until(LONG, "its files are gone", () -> !Files.exists(GroupFiles.of(cluster.directory(1), 2)));
+        cluster.restartAll();
+        assertThat(map).isEmpty();
     }
 
     @Tag("long")

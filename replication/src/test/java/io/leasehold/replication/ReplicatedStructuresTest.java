@@ -259,11 +259,12 @@ final class ReplicatedStructuresTest {
         ClusterClient.Reply reply = raw.ask(place.group(), new Request.Authorise(place.slot()), raw.begin("test"));
         String name = ((Answer.Authority) reply.response().answer()).heap();
         for (String principal : List.of("", Guard.NODE)) {
-            try (Session session = Session.connect(cluster.addresses().get(reply.node()), SessionOptions.defaults().withPrincipal(principal))) {
+            SessionOptions options = SessionOptions.defaults().withPrincipal(principal);
+            try (Session session = Session.connect(cluster.addresses().get(reply.node()), options)) {
                 RemoteHeap heap = session.openHeap(name);
                 for (ThrowingCallable call : List.<ThrowingCallable>of(() -> session.acquireWrite(heap.root(), 8, LONG),
-                        () -> heap.leaseChunk(heap.root(), Set.of(AccessRight.ATOMIC), LONG, LONG), () -> heap.allocate(HeapKind.DATA, 64, 64),
-                        () -> session.destroyHeap(name), () -> session.freeNamed(Request.TARGET))) {
+                        () -> heap.leaseChunk(heap.root(), Set.of(AccessRight.ATOMIC), LONG, LONG), () -> session.destroyHeap(name),
+                        () -> heap.allocate(HeapKind.DATA, 64, 64), () -> session.freeNamed(Request.TARGET))) {
                     assertThatThrownBy(call).isInstanceOf(AccessDeniedException.class);
                 }
             }

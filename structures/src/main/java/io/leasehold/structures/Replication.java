@@ -71,7 +71,7 @@ record Replication(int replicas, List<Integer> nodes, int partitions, boolean is
         if (found.isEmpty() && replicas > 0) {
             requireNoVolatile(session, name, spec.get().kind());
             found = client.onCatalogue(new Operation.Create(spec.get(), replicas, nodes, partitions), deadline).structure();
-            // The followers learn from this entry that the last one is committed, and need not wait for a heartbeat to start their replicas.
+            // This entry tells the followers that the last is committed, so they start their replicas without waiting for a heartbeat.
             client.onCatalogue(new Operation.Find(""), deadline);
         }
         found.ifPresent(structure -> requireSame(structure, spec.get()));

@@ -7,6 +7,7 @@ import java.lang.System.Logger.Level;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Map;
@@ -17,6 +18,7 @@ import java.util.stream.Stream;
 /// Checks the files of the groups before Ratis opens them, and finishes what a crash has interrupted.
 public final class GroupFiles {
     private static final System.Logger LOG = System.getLogger(GroupFiles.class.getName());
+    private static final String TRASH = "trash";
 
     private GroupFiles() {
     }
@@ -34,6 +36,19 @@ public final class GroupFiles {
     /// The directory of one group.
     public static Path of(Path root, int group) {
         return all(root).resolve(idOf(group).toString());
+    }
+
+    /// Deletes a group that has stopped. A crash must not leave half of it where Ratis would open it.
+    public static void delete(Path root, int group) throws IOException {
+        emptyTrash(root);
+        Files.move(of(root, group), root.resolve(TRASH), StandardCopyOption.ATOMIC_MOVE);
+        emptyTrash(root);
+    }
+
+    private static void emptyTrash(Path root) throws IOException {
+        if (Files.exists(root.resolve(TRASH))) {
+            MoreFiles.deleteRecursively(root.resolve(TRASH), RecursiveDeleteOption.ALLOW_INSECURE);
+        }
     }
 
     /// Changes nothing unless all groups pass.
@@ -60,6 +75,7 @@ public final class GroupFiles {
         for (Path group : DataDirectory.list(all(root))) {
             tidy(group);
         }
+        emptyTrash(root);
     }
 
     /// Ratis installs a snapshot by moving the old directory aside and the new one in its place.

@@ -141,7 +141,7 @@ public final class Groups implements AutoCloseable {
         // Ratis closes a replica that times out before it is a member, and does not store the first members before the first election.
         if (known == null || !known.division.getInfo().isAlive() || (!founders.isEmpty() && members(known).isEmpty())) {
             try {
-                stop(group, false);
+                stop(group);
                 check(server.groupManagement(GroupManagementRequest.newAdd(client, server.getId(), calls.incrementAndGet(),
                         RaftGroup.valueOf(Names.group(group), Names.peers(founders)), false)));
                 DataDirectory.sync(GroupFiles.of(data.root(), group));
@@ -158,19 +158,20 @@ public final class Groups implements AutoCloseable {
     public void delete(int group) {
         data.update(identity -> identity.withGroup(group, false));
         try {
-            stop(group, true);
+            stop(group);
+            GroupFiles.delete(data.root(), group);
         } catch (IOException e) {
             throw failure(e);
         }
     }
 
-    private void stop(int group, boolean deletes) throws IOException {
+    private void stop(int group) throws IOException {
         Running stopped = running.remove(group);
         if (stopped != null) {
             stopped.proposer.close();
             stopped.proposer.replica().stop();
             check(server.groupManagement(
-                    GroupManagementRequest.newRemove(client, server.getId(), calls.incrementAndGet(), Names.group(group), deletes, false)));
+                    GroupManagementRequest.newRemove(client, server.getId(), calls.incrementAndGet(), Names.group(group), false, false)));
         }
     }
 

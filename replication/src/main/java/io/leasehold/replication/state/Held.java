@@ -48,7 +48,7 @@ public abstract sealed class Held permits HeldMap, HeldQueue, HeldMemory {
     abstract Answer execute(Operation operation, Moment now);
 
     Answer misfit(Operation operation) {
-        return new Answer.Invalid(operation.getClass().getSimpleName() + " does not fit " + spec().kind().noun() + " '" + spec().name() + "'");
+        return new Answer.Invalid(operation.getClass().getSimpleName() + " does not fit '" + spec().name() + "'");
     }
 
     Image capture() {

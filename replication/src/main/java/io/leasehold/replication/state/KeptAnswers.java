@@ -71,8 +71,8 @@ final class KeptAnswers {
         byte[] header = new Encoder().i64(forgottenMicros).i32(all.size()).toBytes();
         return records -> {
             records.accept(header);
-            all.forEach(kept -> records.accept(new Encoder().i64(kept.lane.getMostSignificantBits()).i64(kept.lane.getLeastSignificantBits())
-                    .i64(kept.sequence).i64(kept.timeMicros).bytes(kept.answer).toBytes()));
+            all.forEach(kept -> records.accept(new Encoder().i64(kept.lane.getMostSignificantBits())
+                    .i64(kept.lane.getLeastSignificantBits()).i64(kept.sequence).i64(kept.timeMicros).bytes(kept.answer).toBytes()));
         };
     }
 

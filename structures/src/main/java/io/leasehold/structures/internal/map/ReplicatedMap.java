@@ -226,7 +226,8 @@ public final class ReplicatedMap<K, V> implements MapStore<K, V> {
         while (done < steps.size()) {
             List<Edit> some = Operation.firstBatch(edits.subList(done, edits.size()), edit -> edit.key().length + edit.value().length);
             RuntimeException failure = null;
-            for (Answer.Outcome outcome : client.run(partition.place, new Operation.Edits(some), Answer.Edited.class, deadline).outcomes()) {
+            Answer.Edited edited = client.run(partition.place, new Operation.Edits(some), Answer.Edited.class, deadline);
+            for (Answer.Outcome outcome : edited.outcomes()) {
                 try {
                     steps.get(done++).take(outcome);
                 } catch (RuntimeException e) {

@@ -18,6 +18,7 @@ public record Command(UUID lane, long sequence, long seenMicros, int slot, Opera
     }
 
     public void encode(Encoder out) {
-        operation.encode(out.i64(lane.getMostSignificantBits()).i64(lane.getLeastSignificantBits()).i64(sequence).i64(seenMicros).i32(slot));
+        out.i64(lane.getMostSignificantBits()).i64(lane.getLeastSignificantBits()).i64(sequence).i64(seenMicros).i32(slot);
+        operation.encode(out);
     }
 }

@@ -1,0 +1,164 @@
+package io.leasehold.replication.state;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.common.primitives.Ints;
+import io.leasehold.structures.Leasehold;
+import io.leasehold.structures.internal.replicated.protocol.Answer;
+import io.leasehold.structures.internal.replicated.protocol.Command;
+import io.leasehold.structures.internal.replicated.protocol.Edit;
+import io.leasehold.structures.internal.replicated.protocol.Encoder;
+import io.leasehold.structures.internal.replicated.protocol.Operation;
+import io.leasehold.structures.internal.replicated.protocol.Spec;
+import io.leasehold.testkit.RunSeed;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.Arrays;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/// What entries mean, without Raft.
+@Timeout(120)
+final class MachineTest {
+    private static final long ROOM = 1 << 30;
+    private static final int COUNTER = 0;
+    private static final int MAP = 1;
+    private static final UUID LANE = new UUID(1, 2);
+
+    private final Leasehold client = Leasehold.embedded();
+    private final Tables tables = new Tables(client.session(), new Random(RunSeed.value()));
+    private Machine machine = new Machine(new Structures(tables));
+    private long index;
+    private long timeMicros = 1;
+
+    @BeforeEach
+    void attach() {
+        apply(ROOM, new Entry.Attach(COUNTER, new Spec(Spec.Kind.COUNTER, "counter", List.of(), 8, 0), 1),
+                new Entry.Attach(MAP, new Spec(Spec.Kind.MAP, "map", List.of(), 0, 0), 1));
+    }
+
+    @AfterEach
+    void close() {
+        machine.destroy();
+        assertThat(tables.storedBytes()).isZero();
+        client.close();
+    }
+
+    private Answer apply(long room, Entry.Item... items) {
+        return machine.apply(Entry.decode(ByteBuffer.wrap(new Entry(1, timeMicros, room, List.of(items)).encode())), ++index).getLast();
+    }
+
+    private Answer add(long sequence, long seenMicros) {
+        return apply(ROOM, new Entry.Run(new Command(LANE, sequence, seenMicros, COUNTER, new Operation.FetchAdd(0, 1))));
+    }
+
+    private Answer edit(long room, int key, Edit.Action action, byte[] value) {
+        Edit edit = new Edit(Ints.toByteArray(key), Edit.Condition.ALWAYS, Edit.NOTHING, action, value, 0, true);
+        return apply(room, new Entry.Run(Command.repeatable(MAP, new Operation.Edits(List.of(edit)))));
+    }
+
+    private Map<Integer, Integer> entries(int keys) {
+        Map<Integer, Integer> found = new HashMap<>();
+        for (int key = 0; key < keys; key++) {
+            Answer.Outcome outcome = ((Answer.Edited) edit(ROOM, key, Edit.Action.KEEP, Edit.NOTHING)).outcomes().getFirst();
+            if (outcome.wasPresent()) {
+                found.put(key, Ints.fromByteArray(outcome.value()));
+            }
+        }
+        return found;
+    }
+
+    /// Goes on with a machine that has loaded a snapshot of this one. `meanwhile` runs after each record of that.
+    private void restart(Runnable meanwhile) {
+        Deque<byte[]> records = new ArrayDeque<>();
+        machine.capture().writeTo(record -> {
+            records.add(record);
+            meanwhile.run();
+        });
+        machine.destroy();
+        machine = new Machine(new Structures(tables));
+        machine.load(records::remove);
+        assertThat(records).isEmpty();
+    }
+
+    @Test
+    void aRetryGetsTheFirstAnswer_alsoAfterASnapshot() {
+        assertThat(List.of(add(1, 0), add(1, 0), add(2, 0))).containsExactly(new Answer.Value(0), new Answer.Value(0), new Answer.Value(1));
+        restart(() -> { });
+        assertThat(List.of(add(2, 0), add(1, 0), add(3, 0)))
+                .containsExactly(new Answer.Value(1), new Answer.Forgotten(), new Answer.Value(2));
+    }
+
+    @Test
+    void aRetryOfAForgottenCommandDoesNotRunAgain() {
+        add(1, 0);
+        timeMicros += TimeUnit.MINUTES.toMicros(11);
+        assertThat(add(1, 0)).isEqualTo(new Answer.Forgotten());
+        restart(() -> { });
+        assertThat(add(1, 0)).isEqualTo(new Answer.Forgotten());
+        assertThat(add(2, machine.timeMicros())).isEqualTo(new Answer.Value(1));
+    }
+
+    @Test
+    void theTimeOfTheLogNeverGoesBack() {
+        timeMicros = 1000;
+        add(1, 0);
+        timeMicros = 5;
+        add(2, 0);
+        assertThat(machine.timeMicros()).isEqualTo(1001);
+    }
+
+    @Test
+    void aSnapshotHasTheStateOfItsEntry_whateverIsAppliedWhileItIsWritten() {
+        int keys = 3000;
+        Random random = new Random(RunSeed.value());
+        Runnable change = () -> edit(ROOM, random.nextInt(keys), random.nextInt(3) == 0 ? Edit.Action.REMOVE : Edit.Action.WRITE,
+                Ints.toByteArray(random.nextInt()));
+        IntStream.range(0, keys).forEach(_ -> change.run());
+        Map<Integer, Integer> before = entries(keys);
+        restart(change);
+        assertThat(entries(keys)).as("seed %d", RunSeed.value()).isEqualTo(before);
+        assertThat(apply(ROOM, new Entry.Run(Command.repeatable(MAP, new Operation.Count())))).isEqualTo(new Answer.Value(before.size()));
+    }
+
+    @Test
+    void withoutRoomOnlyWhatDoesNotGrowIsApplied() {
+        edit(ROOM, 0, Edit.Action.WRITE, Ints.toByteArray(1));
+        assertThat(edit(-1, 1, Edit.Action.WRITE, Ints.toByteArray(1))).isEqualTo(new Answer.Full());
+        edit(-1, 0, Edit.Action.WRITE, Ints.toByteArray(2));
+        assertThat(entries(2)).isEqualTo(Map.of(0, 2));
+    }
+
+    @Test
+    void aLongCommandRunsWithItsLastPiece_unlessAnotherEntryCameBetween() {
+        Encoder out = new Encoder();
+        Command.repeatable(COUNTER, new Operation.FetchAdd(0, 1)).encode(out);
+        byte[] bytes = out.toBytes();
+        Entry.Piece first = new Entry.Piece(true, false, Arrays.copyOf(bytes, 9));
+        Entry.Piece last = new Entry.Piece(false, true, Arrays.copyOfRange(bytes, 9, bytes.length));
+        apply(ROOM, first);
+        restart(() -> { });
+        assertThat(apply(ROOM, last)).isEqualTo(new Answer.Value(0));
+        apply(ROOM, first);
+        assertThat(add(1, 0)).isEqualTo(new Answer.Value(1));
+        assertThat(apply(ROOM, last)).isEqualTo(new Answer.Unsure());
+    }
+
+    @Test
+    void aDroppedSlotStaysEmpty() {
+        apply(ROOM, new Entry.Run(Command.repeatable(COUNTER, new Operation.Drop())));
+        restart(() -> { });
+        attach();
+        assertThat(add(1, 0)).isInstanceOf(Answer.Missing.class);
+    }
+}

@@ -1,0 +1,89 @@
+package io.leasehold.structures;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+import io.leasehold.structures.internal.replicated.protocol.Answer;
+import io.leasehold.structures.internal.replicated.protocol.Command;
+import io.leasehold.structures.internal.replicated.protocol.Edit;
+import io.leasehold.structures.internal.replicated.protocol.Layout;
+import io.leasehold.structures.internal.replicated.protocol.Operation;
+import io.leasehold.structures.internal.replicated.protocol.Place;
+import io.leasehold.structures.internal.replicated.protocol.Request;
+import io.leasehold.structures.internal.replicated.protocol.Response;
+import io.leasehold.structures.internal.replicated.protocol.Spec;
+import io.leasehold.structures.internal.replicated.protocol.Structure;
+import io.leasehold.testkit.RunSeed;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/// The bytes of replication protocol 1, whose commands and answers are in data directories too. Each line of the file is one message.
+final class RecordedReplicationProtocolTest {
+    private static final byte[] BYTES = {1, 2};
+    private static final Spec SPEC = new Spec(Spec.Kind.QUEUE, "q", List.of("c"), 3, 4);
+    private static final Layout.Member MEMBER = new Layout.Member(1, 2, "h:3", 4, true);
+    private static final Layout LAYOUT =
+            new Layout(1, 2, List.of(MEMBER), List.of(new Layout.Group(1, 2, List.of(3), List.of(4), List.of(MEMBER), 5)));
+
+    static List<byte[]> requests() {
+        List<Edit> edits = Stream.of(Edit.Condition.values()).flatMap(condition -> Stream.of(Edit.Action.values())
+                .map(action -> new Edit(BYTES, condition, BYTES, action, BYTES, 5, true))).toList();
+        Stream<Operation> operations = Stream.of(new Operation.Find("n"), new Operation.Create(SPEC, 1, List.of(2), 3),
+                new Operation.Destroy(Spec.Kind.MAP, "n"), new Operation.Destroy(Spec.Kind.COUNTER, "n"),
+                new Operation.Destroy(Spec.Kind.MEMORY, "n"), new Operation.Found(1, List.of(MEMBER)), new Operation.Join(1, 2, "h:3"),
+                new Operation.AddMember(1, "h:2"), new Operation.RemoveMember(1), new Operation.Moved(1, List.of(2)), new Operation.Drop(),
+                new Operation.Edits(edits), new Operation.Count(), new Operation.Read(1, 2), new Operation.Write(1, BYTES),
+                new Operation.FetchAdd(1, 2), new Operation.CompareSwap(1, 2, 3), new Operation.Put(List.of(BYTES)), new Operation.Take(1),
+                new Operation.Browse(1, 2), new Operation.Remove(1), new Operation.Acknowledge(1, List.of(2L)), new Operation.Release(1, 2),
+                new Operation.Renew(1, 2));
+        return Stream.<Request.Body>concat(
+                operations.map(operation -> new Request.Propose(new Command(new UUID(1, 2), 3, 4, 5, operation))),
+                Stream.of(new Request.Authorise(1), new Request.Await(1, true), new Request.Describe(), new Request.Raft(1, BYTES)))
+                .map(body -> new Request(6, 7, body).encode()).toList();
+    }
+
+    static List<byte[]> responses() {
+        return Stream.of(new Answer.NotLeader(1), new Answer.Unsure(), new Answer.Forgotten(), new Answer.OtherCluster(),
+                new Answer.Missing("m"), new Answer.Full(), new Answer.Invalid("i"), new Answer.Value(1), new Answer.Data(BYTES),
+                new Answer.Edited(List.of(new Answer.Outcome(true, false, BYTES))),
+                new Answer.Elements(List.of(new Answer.Element(1, BYTES)), 2, true),
+                new Answer.Listing(LAYOUT, Optional.of(new Structure(SPEC, 1, List.of(new Place(2, 3))))), new Answer.Authority(1, 2, "h"),
+                new Answer.Status(1, 2, LAYOUT, List.of(new Answer.Progress(1, 2, 3, 4, 5, List.of(6)))))
+                .map(answer -> new Response(7, answer).encode()).toList();
+    }
+
+    @Test
+    void messagesHaveTheRecordedBytes_andAreReadAsTheyWereWritten() throws IOException {
+        try (InputStream recorded = getClass().getResourceAsStream("/replication-protocol-1.txt")) {
+            assertThat(Stream.concat(requests().stream(), responses().stream()).map(HexFormat.of()::formatHex))
+                    .containsExactlyElementsOf(new String(recorded.readAllBytes(), StandardCharsets.UTF_8).lines().toList());
+        }
+        requests().forEach(bytes -> assertThat(Request.decode(bytes).encode()).isEqualTo(bytes));
+        responses().forEach(bytes -> assertThat(Response.decode(bytes).encode()).isEqualTo(bytes));
+    }
+
+    @Test
+    void aDamagedRequestIsRefused_orMeansSomethingElse() {
+        Random random = new Random(RunSeed.value());
+        for (byte[] whole : requests()) {
+            for (int at = 0; at < whole.length; at++) {
+                byte[] cut = Arrays.copyOf(whole, at);
+                assertThatIllegalArgumentException().isThrownBy(() -> Request.decode(cut));
+                byte[] changed = whole.clone();
+                changed[at] = (byte) random.nextInt();
+                assertThat(catchThrowable(() -> Request.decode(changed))).as("seed %d", RunSeed.value())
+                        .matches(thrown -> thrown == null || thrown instanceof IllegalArgumentException);
+            }
+        }
+    }
+}
