@@ -15,10 +15,12 @@
 
   <!-- Versions stand here and not in the parent, and no BOM is imported: who builds only the examples fetches none of this. -->
   <properties>
+    <grpc.version>1.70.0</grpc.version>
     <hazelcast.version>5.5.0</hazelcast.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <infinispan.version>15.2.6.Final</infinispan.version>
     <jedis.version>6.2.0</jedis.version>
+    <jetcd.version>0.8.5</jetcd.version>
     <lettuce.version>6.8.1.RELEASE</lettuce.version>
     <netty.version>4.1.124.Final</netty.version>
     <picocli.version>4.7.7</picocli.version>
@@ -48,6 +50,15 @@
       </dependency>
       <dependency><groupId>org.jboss.logging</groupId><artifactId>jboss-logging</artifactId><version>3.6.1.Final</version></dependency>
       <dependency><groupId>org.wildfly.common</groupId><artifactId>wildfly-common</artifactId><version>1.7.0.Final</version></dependency>
+      <!-- The same for jetcd, whose gRPC and Vert.x differ, and for SLF4J, which Ratis needs in version 2. -->
+      <dependency><groupId>io.netty</groupId><artifactId>netty-codec-http</artifactId><version>${netty.version}</version></dependency>
+      <dependency><groupId>io.netty</groupId><artifactId>netty-codec-http2</artifactId><version>${netty.version}</version></dependency>
+      <dependency><groupId>io.netty</groupId><artifactId>netty-handler-proxy</artifactId><version>${netty.version}</version></dependency>
+      <dependency><groupId>io.grpc</groupId><artifactId>grpc-netty</artifactId><version>${grpc.version}</version></dependency>
+      <dependency><groupId>io.grpc</groupId><artifactId>grpc-protobuf</artifactId><version>${grpc.version}</version></dependency>
+      <dependency><groupId>io.grpc</groupId><artifactId>grpc-stub</artifactId><version>${grpc.version}</version></dependency>
+      <dependency><groupId>com.google.code.gson</groupId><artifactId>gson</artifactId><version>2.13.1</version></dependency>
+      <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId><version>${slf4j.version}</version></dependency>
     </dependencies>
   </dependencyManagement>
 
@@ -62,6 +73,20 @@
       <groupId>io.leasehold</groupId>
       <artifactId>leasehold-structures</artifactId>
     </dependency>
+    <!-- The durable nodes of `bench replication`. -->
+    <dependency>
+      <groupId>io.leasehold</groupId>
+      <artifactId>leasehold-replication</artifactId>
+      <scope>runtime</scope>
+    </dependency>
+    <!-- Sends the log of Ratis to the JDK's. -->
+    <dependency>
+      <groupId>org.slf4j</groupId>
+      <artifactId>slf4j-jdk14</artifactId>
+      <version>${slf4j.version}</version>
+      <scope>runtime</scope>
+    </dependency>
+    <!-- @NullMarked and @Nullable in signatures. -->
     <dependency>
       <groupId>org.jspecify</groupId>
       <artifactId>jspecify</artifactId>
@@ -113,6 +138,12 @@
       <artifactId>lettuce-core</artifactId>
       <version>${lettuce.version}</version>
     </dependency>
+    <!-- Peer: etcd through jetcd, its official Java client. -->
+    <dependency>
+      <groupId>io.etcd</groupId>
+      <artifactId>jetcd-core</artifactId>
+      <version>${jetcd.version}</version>
+    </dependency>
     <!-- Peer: memcached through spymemcached. -->
     <dependency>
       <groupId>net.spy</groupId>
@@ -149,14 +180,11 @@
       <artifactId>leasehold-testkit</artifactId>
       <scope>test</scope>
     </dependency>
-    <!-- Checks the order of the packages. It uses the older SLF4J that the Redis clients bring. -->
+    <!-- Checks the order of the packages. -->
     <dependency>
       <groupId>com.tngtech.archunit</groupId>
       <artifactId>archunit</artifactId>
       <scope>test</scope>
-      <exclusions>
-        <exclusion><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></exclusion>
-      </exclusions>
     </dependency>
     <!-- Test engine. -->
     <dependency>

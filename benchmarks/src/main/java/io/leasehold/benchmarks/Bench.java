@@ -6,6 +6,7 @@ import io.leasehold.benchmarks.command.PeersCommand;
 import io.leasehold.benchmarks.command.PiecesCommand;
 import io.leasehold.benchmarks.command.ProtectionCommand;
 import io.leasehold.benchmarks.command.RecoveryCommand;
+import io.leasehold.benchmarks.command.ReplicationCommand;
 import io.leasehold.benchmarks.command.ScalingCommand;
 import io.leasehold.benchmarks.command.StructuresCommand;
 import io.leasehold.benchmarks.command.YcsbCommand;
@@ -16,7 +17,7 @@ import picocli.CommandLine.Command;
 /// The program `bin/leasehold bench`.
 @Command(name = "bin/leasehold bench", mixinStandardHelpOptions = true,
         subcommands = {StructuresCommand.class, PeersCommand.class, ProtectionCommand.class, RecoveryCommand.class, ScalingCommand.class,
-                FootprintCommand.class, EverydayCommand.class, YcsbCommand.class, PiecesCommand.class},
+                FootprintCommand.class, EverydayCommand.class, ReplicationCommand.class, YcsbCommand.class, PiecesCommand.class},
         description = "Measures Leasehold. The software fabric's figures say nothing about RDMA hardware, and only ratios within one run "
                 + "mean something.",
         exitCodeListHeading = "Exit status:%n",

@@ -39,8 +39,11 @@ public final class Child implements AutoCloseable {
 
     /// Starts a main class of this program, which has to watch its standard input.
     public static Child java(String name, Host host, List<String> options, Class<?> main, List<String> arguments) throws IOException {
-        List<String> command = host.placed(Jvm.of(main).options(options).arguments(arguments).command());
-        return start(name, command, host);
+        return java(name, host, Jvm.of(main).options(options).arguments(arguments));
+    }
+
+    static Child java(String name, Host host, Jvm jvm) throws IOException {
+        return start(name, host.placed(jvm.command()), host);
     }
 
     /// Starts any other program.

@@ -1,5 +1,6 @@
 package io.leasehold.benchmarks.process;
 
+import io.leasehold.testsupport.Jvm;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -22,7 +23,12 @@ public final class JavaServer implements AutoCloseable {
     /// @param main prints its address as its first line, and ends when its standard input does
     /// @throws IOException with what it complained about, if it does not start
     public static JavaServer start(String name, Host host, List<String> options, Class<?> main, List<String> arguments) throws IOException {
-        Child child = Child.java(name, host, options, main, arguments);
+        return start(name, host, Jvm.of(main).options(options).arguments(arguments));
+    }
+
+    /// Starts a JVM that prints a line once it can be reached, and ends when its standard input does.
+    public static JavaServer start(String name, Host host, Jvm jvm) throws IOException {
+        Child child = Child.java(name, host, jvm);
         BufferedReader output = new BufferedReader(new InputStreamReader(child.output(), StandardCharsets.UTF_8));
         @Nullable String address = output.readLine();
         if (address == null) {

@@ -43,14 +43,21 @@ public final class NativeServer implements AutoCloseable {
     /// @param arguments for a port
     /// @throws IOException with what it complained about, if it does not start
     public static NativeServer start(String program, Host host, IntFunction<List<String>> arguments) throws IOException {
-        Path path = find(program).orElseThrow(() -> new IOException(program + " is not installed"));
         int port;
         try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getByName(LOOPBACK))) {
             port = free.getLocalPort();
         }
+        return start(program, program, host, port, arguments.apply(port));
+    }
+
+    /// Starts one whose arguments make it listen at `port`, and waits until it takes connections.
+    ///
+    /// @param name tells its log from those of the program's other processes
+    public static NativeServer start(String name, String program, Host host, int port, List<String> arguments) throws IOException {
+        Path path = find(program).orElseThrow(() -> new IOException(program + " is not installed"));
         List<String> command = new ArrayList<>(List.of(path.toString()));
-        command.addAll(arguments.apply(port));
-        Child child = Child.program(program, host, command);
+        command.addAll(arguments);
+        Child child = Child.program(name, host, command);
         long start = System.nanoTime();
         while (!accepts(port)) {
             if (System.nanoTime() - start > START_NANOS_MAX) {
@@ -85,6 +92,12 @@ public final class NativeServer implements AutoCloseable {
     /// How it was started.
     public String settings() {
         return command;
+    }
+
+    /// Ends it as `kill -9` does.
+    public void kill() {
+        ProcessHandle.of(child.pid()).stream().flatMap(ProcessHandle::children).forEach(ProcessHandle::destroyForcibly);
+        close();
     }
 
     @Override

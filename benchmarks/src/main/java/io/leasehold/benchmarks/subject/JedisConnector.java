@@ -13,22 +13,32 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import redis.clients.jedis.Jedis;
 import redis.clients.jedis.Pipeline;
+import redis.clients.jedis.Protocol;
 import redis.clients.jedis.Response;
 import redis.clients.jedis.util.KeyValue;
 
 /// Redis through Jedis: a connection of its own for each thread, which is what a pool hands out; pipelines for many operations.
-record JedisConnector(String host, int port) implements Connector {
+///
+/// @param awaitedReplicas how many replicas must acknowledge a map's `set` before it returns
+record JedisConnector(String host, int port, int awaitedReplicas) implements Connector {
     private static final double NANOS = 1e9;
+    /// A sync on a busy disk can take longer than the default timeout.
+    private static final int REPLICATED_TIMEOUT_MILLIS = 60_000;
+
+    JedisConnector(String host, int port) {
+        this(host, port, 0);
+    }
 
     @Override
     public Client connect() {
-        return new JedisClient(new PerThread<>(() -> new Jedis(host, port)));
+        int timeoutMillis = awaitedReplicas == 0 ? Protocol.DEFAULT_TIMEOUT : REPLICATED_TIMEOUT_MILLIS;
+        return new JedisClient(new PerThread<>(() -> new Jedis(host, port, timeoutMillis)), awaitedReplicas);
     }
 
-    private record JedisClient(PerThread<Jedis> connections) implements Client {
+    private record JedisClient(PerThread<Jedis> connections, int awaitedReplicas) implements Client {
         @Override
         public MapStore map(String name, long entries) {
-            return new JedisMap(connections, name.getBytes(StandardCharsets.UTF_8));
+            return new JedisMap(connections, name.getBytes(StandardCharsets.UTF_8), awaitedReplicas);
         }
 
         @Override
@@ -43,7 +53,7 @@ record JedisConnector(String host, int port) implements Connector {
     }
 
     /// Strings under the keys themselves, with the map's name before them.
-    private record JedisMap(PerThread<Jedis> connections, byte[] name) implements MapStore {
+    private record JedisMap(PerThread<Jedis> connections, byte[] name, int awaitedReplicas) implements MapStore {
         @Override
         public byte @Nullable [] get(byte[] key) {
             return connections.get().get(Records.qualified(name, key));
@@ -51,7 +61,18 @@ record JedisConnector(String host, int port) implements Connector {
 
         @Override
         public void set(byte[] key, byte[] value) {
-            connections.get().set(Records.qualified(name, key), value);
+            if (awaitedReplicas == 0) {
+                connections.get().set(Records.qualified(name, key), value);
+                return;
+            }
+            try (Pipeline pipeline = connections.get().pipelined()) {
+                Response<String> stored = pipeline.set(Records.qualified(name, key), value);
+                Response<Long> replicas = pipeline.waitReplicas(awaitedReplicas, 0);
+                pipeline.sync();
+                if (!"OK".equals(stored.get()) || replicas.get() < awaitedReplicas) {
+                    throw new IllegalStateException("SET returned " + stored.get() + ", and WAIT " + replicas.get());
+                }
+            }
         }
 
         @Override

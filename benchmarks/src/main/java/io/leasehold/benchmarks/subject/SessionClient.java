@@ -68,7 +68,7 @@ public final class SessionClient implements Client {
         }
     }
 
-    private record RemoteMapStore(RemoteHashMap<byte[], byte[]> map, PerThread<MapBatch<byte[], byte[]>> batches) implements MapStore {
+    record RemoteMapStore(RemoteHashMap<byte[], byte[]> map, PerThread<MapBatch<byte[], byte[]>> batches) implements MapStore {
         @Override
         public byte @Nullable [] get(byte[] key) {
             return map.get(key);

@@ -1,0 +1,111 @@
+package io.leasehold.benchmarks.subject;
+
+import com.google.common.collect.Streams;
+import com.google.common.io.Files;
+import io.leasehold.benchmarks.process.Host;
+import io.leasehold.benchmarks.process.JavaServer;
+import io.leasehold.benchmarks.process.NativeServer;
+import io.leasehold.benchmarks.process.Poll;
+import io.leasehold.benchmarks.workload.Connector;
+import io.leasehold.benchmarks.workload.Quorum;
+import io.leasehold.rdma.Link;
+import io.leasehold.structures.Leasehold;
+import io.leasehold.structures.Members;
+import io.leasehold.testsupport.Jvm;
+import io.leasehold.testsupport.Ports;
+import java.io.File;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/// Three durable nodes for one replicated map, each a process as `bin/leasehold node` starts it. Members may be started concurrently.
+public final class DurableNodes implements Quorum {
+    private static final int MEBIBYTES_MIN = 128;
+    private static final int ENTRY_OVERHEAD_BYTES = 128;
+    /// Replicas may fill half of a node, and an unreplicated map of the same size needs room too.
+    private static final int MEMORY_PER_DATA = 4;
+
+    private final Host host;
+    private final long mebibytes;
+    private final String addresses = IntStream.range(0, MEMBERS).mapToObj(_ -> NativeServer.LOOPBACK + ":" + Ports.unused())
+            .collect(Collectors.joining(","));
+    private final Map<Integer, JavaServer> nodes = new ConcurrentHashMap<>();
+
+    /// Sizes the nodes for so many entries, and starts none yet.
+    public DurableNodes(Host host, long entries, int valueBytes) {
+        this.host = host;
+        mebibytes = MEBIBYTES_MIN + ((MEMORY_PER_DATA * entries * (valueBytes + ENTRY_OVERHEAD_BYTES)) >> 20);
+    }
+
+    @Override
+    public void start(int member) throws IOException {
+        JavaServer former = nodes.remove(member);
+        if (former != null) {
+            former.close();
+        }
+        nodes.put(member, JavaServer.start("durable-node-" + member, host, Jvm.of("io.leasehold.lease.NodeMain")
+                .options("--sun-misc-unsafe-memory-access=allow").arguments(List.of("--memory", mebibytes + "m", "--data",
+                        directory(member), "--node", member, "--members", addresses, "--until-stdin-closes"))));
+    }
+
+    private File directory(int member) {
+        return host.directory().resolve("durable-node-" + member).toFile();
+    }
+
+    public Connector replicated(Link link) {
+        return new DurableConnector(addresses, link, true);
+    }
+
+    public Connector unreplicated(Link link) {
+        return new DurableConnector(addresses, link, false);
+    }
+
+    /// The leader is that of the map's group, so a client must have opened the map.
+    @Override
+    public int awaitLeader() throws IOException {
+        AtomicInteger leader = new AtomicInteger();
+        try (Leasehold client = Leasehold.connect(addresses)) {
+            Poll.until("all replicas have caught up with one leader", () -> {
+                List<Members.Replica> replicas = client.members().list().stream().flatMap(member -> member.replicas().stream())
+                        .filter(replica -> replica.group() != 0).toList();
+                leader.set(replicas.isEmpty() ? -1 : replicas.getFirst().leader());
+                return replicas.size() == MEMBERS && leader.get() >= 0
+                        && replicas.stream().allMatch(replica -> replica.leader() == leader.get() && replica.lag() == 0);
+            });
+        }
+        return leader.get();
+    }
+
+    @Override
+    public long pid(int member) {
+        return Objects.requireNonNull(nodes.get(member)).pid();
+    }
+
+    /// Kills all nodes as `kill -9` does, and waits until they are gone.
+    public void killAll() {
+        List<ProcessHandle> processes = nodes.values().stream().flatMap(node -> ProcessHandle.of(node.pid()).stream()).toList();
+        processes.forEach(ProcessHandle::destroyForcibly);
+        processes.forEach(process -> process.onExit().join());
+    }
+
+    /// The length of all files in the largest data directory. A file that is deleted meanwhile counts as empty.
+    public long diskBytes() {
+        return IntStream.range(0, MEMBERS).mapToLong(member -> Streams.stream(Files.fileTraverser().breadthFirst(directory(member)))
+                .filter(File::isFile).mapToLong(File::length).sum()).max().orElseThrow();
+    }
+
+    @Override
+    public String settings() {
+        return MEMBERS + " durable nodes of " + mebibytes + " MiB, provider soft, default options (shared memory between the nodes)";
+    }
+
+    @Override
+    public void close() {
+        nodes.values().parallelStream().forEach(JavaServer::close);
+    }
+}
