@@ -55,7 +55,9 @@ final class ReplicationStage implements AutoCloseable {
     }
 
     DurableNodes nodes() throws Exception {
-        return started(new DurableNodes(host, data.entries(), data.valueBytes()));
+        DurableNodes nodes = started(new DurableNodes(host, data.entries(), data.valueBytes()));
+        nodes.awaitMembers();
+        return nodes;
     }
 
     Optional<EtcdCluster> etcd() throws Exception {

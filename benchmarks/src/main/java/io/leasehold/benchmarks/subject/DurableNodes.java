@@ -65,6 +65,14 @@ public final class DurableNodes implements Quorum {
         return new DurableConnector(addresses, link, false);
     }
 
+    /// Waits until all nodes have joined, since a map with three replicas is refused before.
+    public void awaitMembers() throws IOException {
+        try (Leasehold client = Leasehold.connect(addresses)) {
+            Poll.until("all nodes have joined",
+                    () -> client.members().list().stream().filter(member -> member.state() == Members.State.ACTIVE).count() == MEMBERS);
+        }
+    }
+
     /// The leader is that of the map's group, so a client must have opened the map.
     @Override
     public int awaitLeader() throws IOException {
