@@ -50,6 +50,25 @@
       <artifactId>leasehold-testkit</artifactId>
       <scope>test</scope>
     </dependency>
+    <!-- Durable nodes for the tests. -->
+    <dependency>
+      <groupId>io.leasehold</groupId>
+      <artifactId>leasehold-replication</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <!-- Sends the log of Ratis to the JDK's. -->
+    <dependency>
+      <groupId>org.slf4j</groupId>
+      <artifactId>slf4j-jdk14</artifactId>
+      <version>${slf4j.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <!-- Ports for nodes that must know each other's addresses before they start. -->
+    <dependency>
+      <groupId>io.leasehold</groupId>
+      <artifactId>leasehold-test-support</artifactId>
+      <scope>test</scope>
+    </dependency>
     <!-- Unit tests. -->
     <dependency>
       <groupId>org.junit.jupiter</groupId>

@@ -6,6 +6,7 @@ module io.leasehold.tools {
     requires com.google.gson;
     requires info.picocli;
     requires io.leasehold.lease;
+    requires io.leasehold.structures;
     requires static transitive org.jspecify;
 
     exports io.leasehold.tools;

@@ -4,8 +4,10 @@ import com.google.gson.Gson;
 import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
+import io.leasehold.structures.Members;
 import io.leasehold.tools.Watch.Look;
 import java.util.List;
+import java.util.Map;
 
 /// What programs are told: an object for each look, on one line.
 final class Json {
@@ -16,11 +18,34 @@ final class Json {
 
     /// Of all nodes at one time.
     static String of(List<Look> looks, long timeMillis) {
+        return of(looks, Map.of(), timeMillis);
+    }
+
+    /// The same with the replicas of the durable nodes, which are given by address.
+    static String of(List<Look> looks, Map<String, Replicas> durable, long timeMillis) {
         JsonArray nodes = new JsonArray();
-        looks.forEach(look -> nodes.add(node(look)));
+        for (Look look : looks) {
+            JsonObject node = node(look);
+            Replicas replicas = durable.get(look.address());
+            if (replicas != null) {
+                node.add("replicas", GSON.toJsonTree(replicas.all()));
+                if (!replicas.failure().isEmpty()) {
+                    node.addProperty("replicasFailure", replicas.failure());
+                }
+            }
+            nodes.add(node);
+        }
         JsonObject all = new JsonObject();
         all.addProperty("timeMillis", timeMillis);
         all.add("nodes", nodes);
+        return GSON.toJson(all);
+    }
+
+    /// Of the members of a durable cluster.
+    static String ofMembers(List<Members.Member> members, long timeMillis) {
+        JsonObject all = new JsonObject();
+        all.addProperty("timeMillis", timeMillis);
+        all.add("members", GSON.toJsonTree(members));
         return GSON.toJson(all);
     }
 

@@ -4,6 +4,7 @@ import io.leasehold.lease.NodeReport;
 import io.leasehold.tools.Watch.Look;
 import java.io.PrintWriter;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -14,7 +15,8 @@ import picocli.CommandLine.Spec;
 
 /// What the nodes of a cluster have and hold, once.
 @Command(name = "status", mixinStandardHelpOptions = true,
-        description = "Shows what the memory nodes have and what of it is in use. The session that asks is not counted.")
+        description = {"Shows what the memory nodes have and what of it is in use. The session that asks is not counted.",
+            "For durable nodes it also shows the leader, term and lag of each group. Group 0 is the catalogue."})
 final class StatusCommand implements Callable<Integer> {
     @Mixin
     private final Nodes nodes = new Nodes();
@@ -29,11 +31,16 @@ final class StatusCommand implements Callable<Integer> {
     public Integer call() throws InterruptedException {
         try (Watch watch = nodes.open()) {
             List<Look> looks = watch.look(0);
+            Map<String, Replicas> durable = Replicas.of(looks, watch.durable());
             PrintWriter out = spec.commandLine().getOut();
             if (json) {
-                out.println(Json.of(looks, System.currentTimeMillis()));
+                out.println(Json.of(looks, durable, System.currentTimeMillis()));
             } else {
                 table(looks).lines().forEach(out::println);
+                if (!durable.isEmpty()) {
+                    out.println();
+                    Replicas.table(durable.values()).lines().forEach(out::println);
+                }
             }
             out.flush();
             return looks.stream().allMatch(look -> look.report() != null) ? CommandLine.ExitCode.OK

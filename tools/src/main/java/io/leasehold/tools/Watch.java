@@ -7,9 +7,13 @@ import io.leasehold.lease.SessionOptions;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.RdmaException;
+import io.leasehold.structures.Leasehold;
+import io.leasehold.structures.Members;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
@@ -110,6 +114,18 @@ final class Watch implements AutoCloseable {
                     .<Callable<Look>>map(node -> () -> node.look(probes)).toList());
             return looks.stream().map(Future::resultNow).toList();
         }
+    }
+
+    /// The cluster of each durable node that answered the last look, by the node's address. They serve until this watch is closed.
+    Map<String, Members> durable() {
+        Map<String, Members> found = new LinkedHashMap<>();
+        for (One node : nodes) {
+            Session open = node.session;
+            if (open != null && open.isDurable()) {
+                found.put(node.address, Leasehold.on(open).members());
+            }
+        }
+        return found;
     }
 
     @Override

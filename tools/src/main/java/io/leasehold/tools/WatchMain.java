@@ -4,8 +4,8 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
-/// The programs `bin/leasehold status`, `top` and `stat`.
-@Command(name = "bin/leasehold", subcommands = {StatusCommand.class, TopCommand.class, StatCommand.class},
+/// The programs `bin/leasehold status`, `top`, `stat` and `members`.
+@Command(name = "bin/leasehold", subcommands = {StatusCommand.class, TopCommand.class, StatCommand.class, MembersCommand.class},
         exitCodeListHeading = "Exit status:%n",
         exitCodeList = {"0:every node has answered", "1:a node has not, or there is none", "2:the command line is wrong"})
 public final class WatchMain implements Callable<Integer> {
@@ -21,7 +21,8 @@ public final class WatchMain implements Callable<Integer> {
         CommandLine line = new CommandLine(new WatchMain());
         // What a person did wrong, or a node that is not there, needs no stack trace.
         line.setExecutionExceptionHandler((failure, command, _) -> {
-            command.getErr().println(command.getCommandName() + ": " + failure.getMessage());
+            String name = command.getCommandSpec().qualifiedName().substring(line.getCommandName().length()).strip();
+            command.getErr().println(name + ": " + failure.getMessage());
             return failure instanceof IllegalArgumentException ? CommandLine.ExitCode.USAGE : CommandLine.ExitCode.SOFTWARE;
         });
         return line;

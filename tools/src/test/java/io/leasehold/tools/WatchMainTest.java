@@ -40,13 +40,13 @@ final class WatchMainTest {
     }
 
     /// What a command has printed, and how it ended.
-    private record Printed(int code, String out, String err) {
+    record Printed(int code, String out, String err) {
         List<String> lines() {
             return out.lines().toList();
         }
     }
 
-    private static Printed run(String... arguments) {
+    static Printed run(String... arguments) {
         StringWriter out = new StringWriter();
         StringWriter err = new StringWriter();
         CommandLine line = WatchMain.commandLine().setOut(new PrintWriter(out)).setErr(new PrintWriter(err));
@@ -96,6 +96,7 @@ final class WatchMainTest {
             assertThat(first.getAsJsonObject("memory").get("sessionBytes").getAsLong()).isEqualTo(4096);
             assertThat(first.getAsJsonObject("inUse").get("sessions").getAsInt()).isEqualTo(2);
             assertThat(first.getAsJsonObject("activity").get("sessionsBegun").getAsLong()).isEqualTo(2);
+            assertThat(first.has("replicas")).isFalse();
             JsonObject second = nodes.get(1).getAsJsonObject();
             assertThat(second.get("answers").getAsBoolean()).isFalse();
             assertThat(second.get("failure").getAsString()).contains("NodeUnavailableException");

@@ -1,0 +1,67 @@
+package io.leasehold.tools;
+
+import io.leasehold.lease.LeaseException;
+import io.leasehold.lease.NodeReport;
+import io.leasehold.structures.Members;
+import io.leasehold.tools.Watch.Look;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+
+/// What a durable node says of its replicas.
+///
+/// @param failure why it says nothing of them; empty if it does
+record Replicas(int node, List<Members.Replica> all, String failure) {
+    /// Asks each durable node about its own cluster, since the nodes need not be of the same one. They are asked at the same time, so a
+    /// silent member costs only one timeout.
+    ///
+    /// @return by address, in the order of `looks`
+    static Map<String, Replicas> of(List<Look> looks, Map<String, Members> durable) {
+        Map<String, CompletableFuture<Replicas>> asked = new LinkedHashMap<>();
+        for (Look look : looks) {
+            Members members = durable.get(look.address());
+            NodeReport report = look.report();
+            if (members != null && report != null) {
+                asked.put(look.address(), CompletableFuture.supplyAsync(() -> ask(members, report.node()), Thread::startVirtualThread));
+            }
+        }
+        Map<String, Replicas> found = new LinkedHashMap<>();
+        asked.forEach((address, replicas) -> found.put(address, replicas.join()));
+        return found;
+    }
+
+    private static Replicas ask(Members members, int node) {
+        try {
+            return members.list().stream().filter(member -> member.node() == node).findAny().map(Replicas::of)
+                    .orElseGet(() -> new Replicas(node, List.of(), "it is no member of its cluster"));
+        } catch (LeaseException e) {
+            return new Replicas(node, List.of(), String.valueOf(e.getMessage()));
+        }
+    }
+
+    static Replicas of(Members.Member member) {
+        return new Replicas(member.node(), member.replicas(), member.isResponding() ? "" : "it does not respond");
+    }
+
+    /// A row for each replica, by group. The replicas of a group may disagree about its leader and term, so each has its own say.
+    static Table table(Collection<Replicas> nodes) {
+        record Row(int node, Members.Replica replica) {
+        }
+        Table table = new Table("GROUP", "NODE", "LEADER", "TERM", "LAG", "STORED", "VOTERS");
+        List<Row> rows = nodes.stream().flatMap(one -> one.all.stream().map(replica -> new Row(one.node, replica)))
+                .sorted(Comparator.comparingInt(row -> row.replica.group())).toList();
+        for (Row row : rows) {
+            Members.Replica replica = row.replica;
+            table.row(List.of(String.valueOf(replica.group()), String.valueOf(row.node),
+                    replica.leader() < 0 ? "none" : String.valueOf(replica.leader()), String.valueOf(replica.term()),
+                    String.valueOf(replica.lag()), Quantity.bytes(replica.storedBytes()),
+                    replica.voters().stream().map(String::valueOf).collect(Collectors.joining(","))));
+        }
+        nodes.stream().filter(one -> !one.failure.isEmpty()).forEach(one -> table.row(List.of("-", String.valueOf(one.node), one.failure)));
+        return table;
+    }
+}

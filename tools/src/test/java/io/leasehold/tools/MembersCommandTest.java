@@ -1,0 +1,146 @@
+package io.leasehold.tools;
+
+import static io.leasehold.tools.WatchMainTest.run;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import io.leasehold.lease.DurableNode;
+import io.leasehold.lease.MemoryNode;
+import io.leasehold.lease.NodeOptions;
+import io.leasehold.structures.Leasehold;
+import io.leasehold.testkit.Await;
+import io.leasehold.testsupport.Ports;
+import io.leasehold.tools.WatchMainTest.Printed;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/// `members`, and `status` of durable nodes, at real nodes.
+@Timeout(120)
+final class MembersCommandTest {
+    private static final Duration LONG = Duration.ofSeconds(60);
+    private static final NodeOptions OPTIONS = NodeOptions.ofMemory(64 << 20);
+
+    private final List<Integer> ports = Stream.generate(Ports::unused).limit(4).toList();
+    private final List<String> addresses = ports.stream().map(port -> "127.0.0.1:" + port).toList();
+    private final String founders = String.join(",", addresses.subList(0, 3));
+    private final List<DurableNode> nodes = new ArrayList<>();
+
+    @TempDir
+    Path root;
+
+    @AfterEach
+    void stopNodes() {
+        nodes.parallelStream().forEach(DurableNode::close);
+    }
+
+    private void start(int node, int members) {
+        NodeOptions options = OPTIONS.withNode(node).withDevice(OPTIONS.device().withAddress("127.0.0.1", ports.get(node)));
+        nodes.add(DurableNode.start(options, root.resolve("node-" + node), addresses.subList(0, members)));
+    }
+
+    private void startFounders() {
+        List.of(0, 1, 2).forEach(node -> start(node, 3));
+        Await.until(LONG, "all have joined", () -> list().lines().stream().filter(line -> line.matches(".* active +yes .*")).count() == 3);
+    }
+
+    private Printed list() {
+        return run("members", "list", "--node", founders);
+    }
+
+    private static List<JsonObject> objects(JsonElement parent, String name) {
+        return parent.getAsJsonObject().getAsJsonArray(name).asList().stream().map(JsonElement::getAsJsonObject).toList();
+    }
+
+    private static void assertFails(Printed printed, int code, String message) {
+        assertThat(printed.err().lines()).singleElement().asString().startsWith("members ").contains(message);
+        assertThat(printed.code()).isEqualTo(code);
+    }
+
+    @Test
+    void aDeadMemberIsShownAndReplaced() {
+        startFounders();
+        try (Leasehold client = Leasehold.connect(founders)) {
+            client.counter("counter").timeout(LONG).replicas(3).open().set(1);
+        }
+        nodes.getFirst().close();
+
+        Printed listed = list();
+        assertThat(listed.code()).as(listed.err()).isZero();
+        assertThat(listed.lines().get(1).split(" +")).containsExactly("0", addresses.getFirst(), "active", "no", "-");
+        Await.until(LONG, "status shows the new leader at both nodes", () -> run("status", "--node", founders).lines().stream()
+                .filter(line -> line.matches("1 +[12] +[12] +[1-9]\\d* +0 .* 0,1,2")).count() == 2);
+        Printed status = run("status", "--json", "--node", founders);
+        assertThat(status.code()).isEqualTo(1);
+        assertThat(objects(objects(JsonParser.parseString(status.out()), "nodes").get(1), "replicas")).hasSize(2)
+                .allSatisfy(replica -> assertThat(replica.keySet()).contains("group", "leader", "term", "lag"));
+
+        assertThat(run("members", "add", "3", addresses.get(3), "--node", founders).code()).isZero();
+        assertThat(list().out()).containsPattern("3 +" + addresses.get(3) + " +added +no");
+        start(3, 4);
+        assertThat(run("members", "remove", "0", "--node", founders)).isEqualTo(new Printed(0, "node 0 is removed\n", ""));
+        assertThat(objects(JsonParser.parseString(run("members", "list", "--json", "--node", founders).out()), "members"))
+                .extracting(member -> member.get("node").getAsInt()).containsExactly(1, 2, 3);
+    }
+
+    @Tag("long")
+    @Test
+    void aMemberIsRemovedThroughItself() {
+        startFounders();
+        Printed printed = run("members", "remove", "1", "--node", addresses.get(1));
+        assertThat(printed.code()).as(printed.err()).isZero();
+        assertThat(nodes.get(1).whenEnded()).succeedsWithin(LONG);
+        assertThat(list().out()).contains(addresses.get(0), addresses.get(2)).doesNotContain(addresses.get(1));
+    }
+
+    @Tag("long")
+    @Test
+    void aRemovalThatCannotEndSaysSo() {
+        startFounders();
+        try (Leasehold client = Leasehold.connect(founders)) {
+            client.counter("only copy").timeout(LONG).replicasOn(2).open().set(1);
+        }
+        nodes.getLast().close();
+        assertFails(run("members", "remove", "2", "--wait", "1", "--node", founders), 1, "node 2 is still leaving after 1 s");
+        assertThat(list().out()).containsPattern(addresses.get(2) + " +leaving +no");
+    }
+
+    @Test
+    void wrongChangesAreRefused() {
+        start(0, 1);
+        String node = addresses.getFirst();
+        Await.until(LONG, "it has joined", () -> list().out().contains("active"));
+        assertFails(run("members", "remove", "7", "--node", node), 2, "node 7 is no member");
+        assertFails(run("members", "remove", "0", "--node", node), 2, "last active member");
+        assertFails(run("members", "remove", "0", "--wait", "-1", "--node", node), 2, "--wait -1");
+        assertFails(run("members", "add", "0", addresses.get(1), "--node", node), 2, "is a member already");
+        assertFails(run("members", "add", "1", "nonsense", "--node", node), 2, "host:port");
+        assertFails(run("members", "list"), 2, "--node ADDRESS");
+        assertThat(WatchMain.commandLine().setErr(new PrintWriter(new StringWriter())).execute("members")).isEqualTo(2);
+    }
+
+    @Tag("long")
+    @Test
+    void withoutAClusterTheReasonIsGiven() {
+        assertFails(list(), 1, "no durable node answers");
+        try (MemoryNode node = MemoryNode.start(NodeOptions.ofMemory(16 << 20))) {
+            assertFails(run("members", "list", "--node", node.address().toString()), 1, "without --data");
+        }
+        start(0, 3);
+        assertFails(list(), 1, "the cluster forms when most of them run");
+        Printed status = run("status", "--node", addresses.getFirst());
+        assertThat(status.code()).isZero();
+        assertThat(status.lines().getLast()).contains("the cluster forms when most of them run");
+    }
+}
