@@ -40,6 +40,8 @@ public final class ChildProcess implements AutoCloseable {
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         // In its few seconds it would spend more on optimizing code than it gains.
         command.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "--enable-native-access=ALL-UNNAMED"));
+        // The protobuf inside Ratis uses Unsafe, and each durable node would warn of that.
+        command.add("--sun-misc-unsafe-memory-access=allow");
         command.addAll(List.of("-cp", System.getProperty("java.class.path"), mainClass));
         command.addAll(arguments);
         ProcessBuilder builder = new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT);
@@ -109,6 +111,11 @@ public final class ChildProcess implements AutoCloseable {
     /// Ends it with SIGKILL, as a crash would.
     public void kill() {
         process.destroyForcibly();
+    }
+
+    /// As [#kill], and returns when it is gone.
+    void killAndWait() {
+        process.destroyForcibly().onExit().join();
     }
 
     /// Asks it to stop, and kills it if it has not within 10 s.

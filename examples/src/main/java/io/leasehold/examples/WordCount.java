@@ -20,6 +20,9 @@ import java.util.stream.Stream;
 /// Kill a consumer (`kill -9`, or let `--kill-consumer` do it half-way): the queue delivers what it held to another one, the
 /// counts are made so that adding a chunk twice changes nothing (see [Tally]), and the totals stay right.
 ///
+/// With `--replicas 3` the structures are replicated on three durable nodes, and the totals also stay right when one of those is killed
+/// (`--kill-node`). Producers and consumers are the same: only [WordCountStore#create] knows of replicas.
+///
 /// Where to look: [Producer] and [Consumer] use the structures and are what to copy; [WordCountRun] starts the processes,
 /// watches them and checks the result.
 public final class WordCount {
@@ -29,6 +32,8 @@ public final class WordCount {
               --producers P    processes that read the files, 1 to 16 (2)
               --consumers C    processes that count, 1 to 16 (2)
               --kill-consumer  kills one consumer half-way, to show that the totals stay right
+              --replicas N     keeps the queue and the maps on N durable nodes, 1 to 7; those that it starts have a temporary directory
+              --kill-node      with --replicas 3 or more: kills the node that leads the map of the words half-way
               --encoding NAME  of files without a byte order mark, as ISO-8859-1 or windows-1252 (UTF-8 or UTF-16)
               --device DEVICE  soft, the software fabric; verbs, the first RDMA device; or verbs:NAME (what the node has)
               --node ADDRESS   uses a node that runs already, and on which nobody counted yet
@@ -45,6 +50,7 @@ public final class WordCount {
     private static final String CLUSTER_PROPERTY = "leasehold.cluster";
     private static final int PROCESSES_MAX = 16;
     private static final int HOSTS_MAX = 64;
+    private static final int REPLICAS_MAX = 7;
     /// Longer than a session's default, for many processes on few processors and for links that lose packets.
     private static final int PATIENCE_SECONDS = 30;
     /// On several hosts: who loses a node learns of it within 3 s.
@@ -59,6 +65,8 @@ public final class WordCount {
     /// @param producers processes that read
     /// @param consumers processes that count
     /// @param killConsumer whether to kill a consumer half-way
+    /// @param replicas how many durable nodes keep each structure; 0 for unreplicated structures
+    /// @param killNode whether to kill the leader of the word map half-way
     /// @param device the device that everybody uses, as [DeviceOptions#parse] reads it; empty for what the node has
     /// @param node the address of the node to use; empty to look it up or to start one
     /// @param conf the file that leads to the nodes; empty to start one
@@ -68,8 +76,17 @@ public final class WordCount {
     /// @param patience how long the node may take to answer
     /// @param encoding of files without a byte order mark; empty to detect it
     /// @param files what to count
-    record Options(int producers, int consumers, boolean killConsumer, String device, String node, String conf, int host,
-            int hosts, String run, Duration patience, String encoding, List<Path> files) {
+    record Options(int producers, int consumers, boolean killConsumer, int replicas, boolean killNode, String device, String node,
+            String conf, int host, int hosts, String run, Duration patience, String encoding, List<Path> files) {
+        Options {
+            if (killNode && replicas < 3) {
+                throw new IllegalArgumentException("--kill-node needs --replicas 3 or more: a majority has to survive");
+            }
+            if (killNode && !(node.isEmpty() && conf.isEmpty())) {
+                throw new IllegalArgumentException("--kill-node kills only a node that this program starts; leave out --node and --conf");
+            }
+        }
+
         /// Reads the command line.
         ///
         /// @throws IllegalArgumentException saying what is wrong with it
@@ -77,6 +94,8 @@ public final class WordCount {
             int producers = 2;
             int consumers = 2;
             boolean killConsumer = false;
+            int replicas = 0;
+            boolean killNode = false;
             String device = "";
             String node = "";
             String conf = "";
@@ -90,6 +109,8 @@ public final class WordCount {
                     case "--producers" -> producers = number(args, next++, PROCESSES_MAX);
                     case "--consumers" -> consumers = number(args, next++, PROCESSES_MAX);
                     case "--kill-consumer" -> killConsumer = true;
+                    case "--replicas" -> replicas = number(args, next++, REPLICAS_MAX);
+                    case "--kill-node" -> killNode = true;
                     case "--device" -> device = device(text(args, next++, "a device, as soft or verbs"));
                     case "--encoding" -> encoding = encoding(text(args, next++, "an encoding, as ISO-8859-1"));
                     case "--node" -> node = text(args, next++, "the address that the node printed");
@@ -124,7 +145,7 @@ public final class WordCount {
                 }
                 files = List.of(Path.of(file));
             }
-            return new Options(producers, consumers, killConsumer, device, node, conf, host, hosts,
+            return new Options(producers, consumers, killConsumer, replicas, killNode, device, node, conf, host, hosts,
                     System.getProperty(CLUSTER_PROPERTY + ".run", ""), Duration.ofSeconds(patienceSeconds), encoding, files);
         }
 

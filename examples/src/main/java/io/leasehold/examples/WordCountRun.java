@@ -46,6 +46,8 @@ final class WordCountRun {
     private List<Chunk> chunks = List.of();
     /// The memcached that `--conf` names, if any.
     private @Nullable MemcachedConf memcached;
+    /// The durable nodes, if they are ours.
+    private @Nullable DurableNodes durable;
 
     WordCountRun(Options options) {
         this.options = options;
@@ -58,15 +60,24 @@ final class WordCountRun {
     int run() throws IOException, InterruptedException {
         long textBytes = requireFiles();
         try {
-            if (options.node().isEmpty() && options.conf().isEmpty()) {
+            boolean startsNodes = options.node().isEmpty() && options.conf().isEmpty();
+            if (startsNodes && options.replicas() > 0) {
+                durable = new DurableNodes();
+                durable.start(options.replicas(), nodeArguments(textBytes));
+            } else if (startsNodes) {
                 nodes.add(start("node", "io.leasehold.lease.NodeMain", nodeArguments(textBytes)));
             }
             // Counted here while the node starts.
             chunks = Chunk.split(options.files(), options.encoding());
             Map<String, Long> expected = new HashMap<>();
             chunks.forEach(chunk -> chunk.countWords(expected));
-            String address = nodes.isEmpty() ? addressOfOthers() : addressOf(nodes.getFirst());
-            WordCountStore.Place place = new WordCountStore.Place(address, options.device(), options.run(), options.patience());
+            WordCountStore.Place place = new WordCountStore.Place(address(), options.device(), options.run(), options.patience());
+            if (durable != null) {
+                durable.awaitJoined(place);
+            }
+            if (options.replicas() > 0) {
+                WordCountStore.create(place, options.replicas());
+            }
             int code;
             try (WordCountStore store = WordCountStore.open(place)) {
                 startWorkers(place);
@@ -80,6 +91,9 @@ final class WordCountRun {
             return code;
         } finally {
             processes.forEach(ChildProcess::close);
+            if (durable != null) {
+                durable.close();
+            }
         }
     }
 
@@ -106,11 +120,26 @@ final class WordCountRun {
 
     private List<String> nodeArguments(long textBytes) {
         long megabytes = NODE_MEGABYTES_MIN + (NODE_BYTES_PER_TEXT_BYTE * textBytes >> 20);
+        if (options.replicas() > 0) {
+            // Replicas may fill only half of a node's memory.
+            megabytes *= 2;
+        }
         List<String> arguments = new ArrayList<>(List.of("--memory", megabytes + "m", "--until-stdin-closes"));
         if (!options.device().isEmpty()) {
             arguments.addAll(List.of("--device", options.device()));
         }
         return arguments;
+    }
+
+    private String address() throws InterruptedException {
+        if (durable == null) {
+            return nodes.isEmpty() ? addressOfOthers() : addressOf(nodes.getFirst());
+        }
+        List<String> addresses = new ArrayList<>();
+        for (ChildProcess node : durable.processes()) {
+            addresses.add(addressOf(node));
+        }
+        return WordCountStore.clusterAddressOf(addresses);
     }
 
     /// Of a node that somebody else started, and perhaps is only starting.
@@ -201,8 +230,8 @@ final class WordCountRun {
                 throw new IllegalStateException("no chunk was counted for " + STALL_PATIENCE.toSeconds() + " s: "
                         + processes.stream().map(ChildProcess::describe).collect(Collectors.joining("; ")));
             }
-            if (options.killConsumer() && !killed && progress.isHalfWay()) {
-                consumers.getLast().kill();
+            if (!killed && progress.isHalfWay()) {
+                killWhatWasAsked(store, progress);
                 killed = true;
             }
         }
@@ -210,8 +239,21 @@ final class WordCountRun {
         return progress;
     }
 
+    private void killWhatWasAsked(WordCountStore store, Progress progress) throws InterruptedException {
+        if (options.killConsumer()) {
+            consumers.getLast().kill();
+        }
+        if (options.killNode() && durable != null) {
+            ChildProcess leader = durable.killLeader(store.session(), WordCountStore.TALLIES_GROUP);
+            progress.say(leader.describe() + " while it led the map of the words, at " + progress);
+        }
+    }
+
     /// Checks that those are alive that are needed: the node, the producers until they are done, one consumer at least.
     private void requireWorkers(Progress progress) {
+        if (durable != null) {
+            durable.requireMajority();
+        }
         for (ChildProcess node : nodes) {
             if (!node.isAlive()) {
                 throw new IllegalStateException(node.describe() + ", and the memory went with it");

@@ -7,6 +7,7 @@ import io.leasehold.lease.SessionOptions;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.structures.Codec;
+import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.MapOptions;
 import io.leasehold.structures.QueueOptions;
 import io.leasehold.structures.RemoteHashMap;
@@ -27,6 +28,8 @@ record WordCountStore(Session session, RemoteQueue<Chunk> chunks, RemoteHashMap<
     /// How long a consumer may take over its chunks before somebody else gets them. Short, for a demonstration: a consumer that is
     /// merely slow has its work done twice then, which is harmless here.
     static final Duration VISIBILITY = Duration.ofSeconds(5);
+    /// The Raft group of the tallies in a new durable cluster: group 0 is the catalogue, and [#create] makes the tallies first.
+    static final int TALLIES_GROUP = 1;
     /// Producers wait when the queue holds so many chunks.
     private static final int QUEUED_MAX = 256;
 
@@ -58,7 +61,7 @@ record WordCountStore(Session session, RemoteQueue<Chunk> chunks, RemoteHashMap<
             return "wordcount." + structure + (run.isEmpty() ? "" : "." + run);
         }
 
-        private Session connect() {
+        Session connect() {
             boolean isCluster = address.startsWith(CLUSTER);
             String provider = device.isEmpty() ? "soft" : DeviceOptions.parse(device).provider();
             List<EndpointAddress> nodes = Stream.of((isCluster ? address.substring(CLUSTER.length()) : address).split(","))
@@ -77,7 +80,25 @@ record WordCountStore(Session session, RemoteQueue<Chunk> chunks, RemoteHashMap<
                 nodes.add(member.address().toString());
             }
         }
+        return clusterAddressOf(nodes);
+    }
+
+    /// The same for the addresses of the nodes 0, 1 and so on.
+    static String clusterAddressOf(List<String> nodes) {
         return CLUSTER + String.join(",", nodes);
+    }
+
+    /// Creates the structures with replicas on durable nodes. [#open] then finds them by their names, like any others.
+    static void create(Place place, int replicas) {
+        try (Session session = place.connect(); Leasehold client = Leasehold.on(session)) {
+            client.map(place.name("tallies"), Codec.UTF_8, Tally.CODEC).timeout(place.patience()).replicas(replicas).open();
+            client.map(place.name("counters"), Codec.INT, Codec.INT).timeout(place.patience()).replicas(replicas).open();
+            client.queue(place.name("chunks"), Chunk.CODEC).options(queueOptions(place)).replicas(replicas).open();
+        }
+    }
+
+    private static QueueOptions queueOptions(Place place) {
+        return QueueOptions.bounded(QUEUED_MAX).acknowledged(VISIBILITY).withTimeout(place.patience());
     }
 
     /// Connects to the node or nodes.
@@ -85,8 +106,7 @@ record WordCountStore(Session session, RemoteQueue<Chunk> chunks, RemoteHashMap<
         MapOptions map = MapOptions.defaults().withTimeout(place.patience());
         Session session = place.connect();
         return new WordCountStore(session,
-                RemoteQueue.open(session, place.name("chunks"), Chunk.CODEC,
-                        QueueOptions.bounded(QUEUED_MAX).acknowledged(VISIBILITY).withTimeout(place.patience())),
+                RemoteQueue.open(session, place.name("chunks"), Chunk.CODEC, queueOptions(place)),
                 RemoteHashMap.open(session, place.name("tallies"), Codec.UTF_8, Tally.CODEC, map),
                 RemoteHashMap.open(session, place.name("counters"), Codec.INT, Codec.INT, map));
     }

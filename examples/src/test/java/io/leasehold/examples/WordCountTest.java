@@ -3,6 +3,7 @@ package io.leasehold.examples;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.lease.Cluster;
+import io.leasehold.lease.DurableNode;
 import io.leasehold.lease.Membership;
 import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NodeOptions;
@@ -177,6 +178,59 @@ final class WordCountTest {
         } finally {
             consumer.destroyForcibly();
         }
+    }
+
+    @Test
+    @Tag("long")
+    void totalsAreRight_leaderKilledHalfWay() throws Exception {
+        Process demo = startWithOwnTemporaryDirectory("--replicas", "3", "--kill-node", beginningOfBook(BOOK_LINES));
+        assertThat(output(demo)).contains("leasehold node 2 at", "was killed by signal 9 while it led the map", "Every count equals");
+        assertThat(exitCode(demo)).isZero();
+        assertThat(directory.resolve("tmp")).isEmptyDirectory();
+    }
+
+    @Test
+    @Tag("long")
+    void totalsAreRight_replicatedAndConsumerKilledHalfWay() throws Exception {
+        Process demo = start("--replicas", "2", "--kill-consumer", beginningOfBook(BOOK_LINES));
+        assertThat(output(demo)).contains("leasehold node 1 at", "was killed by signal 9; what it held", "Every count equals");
+        assertThat(exitCode(demo)).isZero();
+    }
+
+    @Test
+    @Tag("long")
+    void totalsAreRight_durableNodeOfSomebodyElse() throws Exception {
+        Path text = Files.writeString(directory.resolve("text"), "To be, or not to be");
+        try (DurableNode durable = DurableNode.start(NodeOptions.ofMemory(64 << 20), directory.resolve("data"), List.of())) {
+            String address = durable.node().address().toString();
+            assertThat(output(start("--replicas", "3", "--node", address, text.toString()))).contains("needs 3 durable nodes");
+            Process demo = start("--replicas", "1", "--node", address, text.toString());
+            assertThat(output(demo)).contains("6 words, 4 different", "Every count equals");
+            assertThat(exitCode(demo)).isZero();
+        }
+    }
+
+    @Test
+    @Tag("long")
+    void dataIsRemoved_demoInterrupted() throws Exception {
+        Process demo = startWithOwnTemporaryDirectory("--replicas", "1", beginningOfBook(BOOK_LINES));
+        ProcessHandle node = await(demo, "leasehold node");
+        assertThat(directory.resolve("tmp")).isNotEmptyDirectory();
+        demo.toHandle().destroy();
+        assertThat(exitCode(demo)).isNotZero();
+        assertGone(node);
+        assertThat(directory.resolve("tmp")).isEmptyDirectory();
+    }
+
+    private Process startWithOwnTemporaryDirectory(String... arguments) throws IOException {
+        return start(List.of("-Djava.io.tmpdir=" + Files.createDirectory(directory.resolve("tmp"))), arguments);
+    }
+
+    @Test
+    void saysWhatIsWrong_killNodeWithoutAMajority() throws Exception {
+        Process demo = start("--replicas", "2", "--kill-node", BOOK.toString());
+        assertThat(output(demo)).startsWith("WordCount: --kill-node needs --replicas 3 or more");
+        assertThat(exitCode(demo)).isEqualTo(2);
     }
 
     @Test
