@@ -16,11 +16,14 @@ import java.util.function.LongSupplier;
 final class Neighbours {
     private static final System.Logger LOG = System.getLogger(Neighbours.class.getName());
     private static final Duration TIMEOUT = Duration.ofSeconds(1);
+    /// A node that is starting or busy misses a few polls.
+    private static final int MISSES_PER_WARNING = 10;
 
     private final int self;
     private final Peers peers;
     private final LongSupplier clock;
     private final Map<Integer, Heard> heard = new ConcurrentHashMap<>();
+    private final Map<Integer, Integer> misses = new ConcurrentHashMap<>();
     private final Set<Integer> asking = ConcurrentHashMap.newKeySet();
 
     /// @param sinceNanos since when the node has responded each time
@@ -37,6 +40,7 @@ final class Neighbours {
     void poll() {
         List<Integer> members = peers.holders(Place.CATALOGUE.group());
         heard.keySet().retainAll(members);
+        misses.keySet().retainAll(members);
         for (int node : members) {
             if (node != self && asking.add(node)) {
                 Thread.ofVirtual().name("leasehold-neighbour").start(() -> ask(node));
@@ -49,9 +53,14 @@ final class Neighbours {
             Optional<Answer.Status> status = peers.describe(node, TIMEOUT).filter(said -> said.cluster() == peers.cluster());
             Heard before = heard.get(node);
             if (status.isPresent()) {
+                misses.remove(node);
                 heard.put(node, new Heard(status.get().roomBytes(), before != null ? before.sinceNanos : clock.getAsLong()));
-            } else if (heard.remove(node) != null) {
-                LOG.log(Level.WARNING, "node {0} does not respond to node {1}", String.valueOf(node), String.valueOf(self));
+            } else {
+                heard.remove(node);
+                if (misses.merge(node, 1, Integer::sum) == MISSES_PER_WARNING) {
+                    LOG.log(Level.WARNING, "node {0} does not respond to node {1}, or belongs to another cluster", String.valueOf(node),
+                            String.valueOf(self));
+                }
             }
         } catch (IllegalStateException _) {
             // This node is closing.

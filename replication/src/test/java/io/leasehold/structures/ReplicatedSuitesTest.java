@@ -37,6 +37,7 @@ final class ReplicatedSuitesTest {
                 settings.apply(client.map(name, Codec.UTF_8, Codec.UTF_8).timeout(TestCluster.LONG).replicas(3)).open()));
     }
 
+    @Tag("long")
     @TestFactory
     List<DynamicNode> map() {
         return map("map", UnaryOperator.identity());
