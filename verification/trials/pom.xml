@@ -27,6 +27,19 @@
       <groupId>io.leasehold</groupId>
       <artifactId>leasehold-structures</artifactId>
     </dependency>
+    <!-- Durable nodes, for the torture of replicas. -->
+    <dependency>
+      <groupId>io.leasehold</groupId>
+      <artifactId>leasehold-replication</artifactId>
+      <scope>runtime</scope>
+    </dependency>
+    <!-- Sends the log of Ratis to the JDK's. -->
+    <dependency>
+      <groupId>org.slf4j</groupId>
+      <artifactId>slf4j-jdk14</artifactId>
+      <version>${slf4j.version}</version>
+      <scope>runtime</scope>
+    </dependency>
     <!-- What judges the histories. -->
     <dependency>
       <groupId>io.leasehold</groupId>

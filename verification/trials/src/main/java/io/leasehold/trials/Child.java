@@ -12,8 +12,9 @@ import org.jspecify.annotations.Nullable;
 
 /// A JVM that runs a main class, and can be killed and stopped. For one thread.
 public final class Child implements AutoCloseable {
-    /// To the standard error: the standard output belongs to the program.
-    private static final List<String> JVM = List.of("-Xmx256m", "-Xlog:disable", "-Xlog:all=error:stderr");
+    /// To the standard error: the standard output belongs to the program. The protobuf in Ratis would warn of Unsafe at each start.
+    private static final List<String> JVM = List.of("-Xmx256m", "-Xlog:disable", "-Xlog:all=error:stderr",
+            "--sun-misc-unsafe-memory-access=allow");
 
     private final Process process;
     private final BufferedWriter input;
@@ -59,12 +60,13 @@ public final class Child implements AutoCloseable {
         return stop != null && stop.isAlive();
     }
 
-    boolean isAlive() {
+    /// Whether it runs or is stopped.
+    public boolean isAlive() {
         return process.isAlive();
     }
 
     /// Sends SIGKILL, and waits until it is dead. What it has written can still be read.
-    void kill() throws InterruptedException {
+    public void kill() throws InterruptedException {
         process.toHandle().destroyForcibly();
         process.waitFor();
     }

@@ -1,8 +1,15 @@
 package io.leasehold.trials;
 
+import io.leasehold.trials.replicated.Mutant;
+import io.leasehold.trials.replicated.ReplicatedTorture;
+import io.leasehold.trials.replicated.Report;
+import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.concurrent.Callable;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -13,12 +20,15 @@ import picocli.CommandLine.Spec;
 @Command(name = "bin/leasehold torture", mixinStandardHelpOptions = true,
         description = "Starts a memory node and clients that work on a map and two queues, over TCP and by shared memory. In each "
                 + "round one of these processes is killed, or stopped for up to twice the time of a lease. What was acknowledged must "
-                + "stay, the others must go on, and nothing may be left behind.",
+                + "stay, the others must go on, and nothing may be left behind. With --replicas, it strikes the nodes of a durable "
+                + "cluster instead.",
         exitCodeListHeading = "Exit status:%n",
         exitCodeList = {"0:nothing was lost, nobody waited longer than a lease lasts, and nothing leaked", "1:something was wrong",
                 "2:the command line is wrong"})
 final class TortureMain implements Callable<Integer> {
     private static final Duration REDELIVERY_TIMEOUT = Duration.ofSeconds(20);
+    // The JDK forgets the level of a logger that nobody refers to.
+    private static final Logger CLIENT_LOG = Logger.getLogger("io.leasehold");
 
     @Option(names = "--rounds", paramLabel = "N", description = "how many processes are struck (default: ${DEFAULT-VALUE})",
             defaultValue = "200")
@@ -36,6 +46,15 @@ final class TortureMain implements Callable<Integer> {
             defaultValue = "NONE")
     private Fault fault = Fault.NONE;
 
+    @Option(names = "--replicas", paramLabel = "N",
+            description = "starts so many durable nodes, from 3, and in each round kills, pauses, cuts off or replaces a leader or a "
+                    + "follower, or kills all. Histories must be linearizable, and nothing may be lost or doubled")
+    private @Nullable Integer replicas;
+
+    @Option(names = "--mutant", paramLabel = "MUTANT", defaultValue = "NONE",
+            description = "with --replicas, what the nodes do wrong on purpose: ${COMPLETION-CANDIDATES} (default: ${DEFAULT-VALUE})")
+    private Mutant mutant = Mutant.NONE;
+
     @Spec
     private CommandSpec spec = CommandSpec.create();
 
@@ -48,6 +67,12 @@ final class TortureMain implements Callable<Integer> {
 
     @Override
     public Integer call() throws Exception {
+        if (replicas != null) {
+            return tortureReplicas(replicas);
+        }
+        if (mutant != Mutant.NONE) {
+            throw new CommandLine.ParameterException(spec.commandLine(), "--mutant needs --replicas");
+        }
         Torture.Plan plan;
         try {
             plan = new Torture.Plan(rounds, Torture.ROUNDS_A_BOUT, clients, seed, fault, Torture.LEASE, REDELIVERY_TIMEOUT);
@@ -67,5 +92,28 @@ final class TortureMain implements Callable<Integer> {
             out.flush();
             return findings.complaints().isEmpty() ? CommandLine.ExitCode.OK : CommandLine.ExitCode.SOFTWARE;
         }
+    }
+
+    private int tortureReplicas(int count) throws IOException, InterruptedException {
+        if (fault != Fault.NONE) {
+            throw new CommandLine.ParameterException(spec.commandLine(), "--fault does not go with --replicas; see --mutant");
+        }
+        ReplicatedTorture.Plan plan;
+        try {
+            plan = new ReplicatedTorture.Plan(count, rounds, clients, seed, mutant);
+        } catch (IllegalArgumentException e) {
+            throw new CommandLine.ParameterException(spec.commandLine(), "--" + e.getMessage());
+        }
+        // Each client would report each connection that it loses and regains.
+        CLIENT_LOG.setLevel(Level.SEVERE);
+        PrintWriter out = spec.commandLine().getOut();
+        Report report = ReplicatedTorture.run(plan, line -> {
+            out.println(line);
+            out.flush();
+        });
+        out.println();
+        out.println(report);
+        out.flush();
+        return report.hasPassed() ? CommandLine.ExitCode.OK : CommandLine.ExitCode.SOFTWARE;
     }
 }

@@ -1,0 +1,50 @@
+package io.leasehold.trials.replicated;
+
+import io.leasehold.structures.RemoteAtomicLong;
+import io.leasehold.testkit.history.History;
+import io.leasehold.testkit.history.Linearizability;
+import io.leasehold.testkit.history.Operation;
+import io.leasehold.testkit.history.Operation.Kind;
+import io.leasehold.testkit.history.Specification;
+import java.util.List;
+import java.util.stream.Stream;
+
+/// Increments of one counter. Its clients outwait every fault, so the counter must equal the number of acknowledgements exactly.
+final class CounterWorkload implements Workload {
+    private static final String NAME = "counter";
+
+    private final List<RemoteAtomicLong> counters;
+    private final Report report;
+    private History history = new History();
+
+    CounterWorkload(Nodes nodes, Report report) {
+        this.report = report;
+        counters = Stream.generate(() -> nodes.connect(Nodes.TCP).counter(NAME).timeout(Nodes.HANG).replicasOn(nodes.all()).open())
+                .limit(2).toList();
+    }
+
+    @Override
+    public List<Step> begin(int round) {
+        history = new History();
+        long before = report.increments;
+        return counters.stream().<Step>map(counter -> {
+            History.Log log = history.log(counters.indexOf(counter));
+            return () -> {
+                long invokedNanos = log.now();
+                log.returned(Kind.FETCH_AND_ADD, NAME, 1, Operation.NONE, counter.getAndIncrement() - before, invokedNanos);
+                return true;
+            };
+        }).toList();
+    }
+
+    @Override
+    public void check() {
+        List<Operation> increments = history.operations();
+        report.increments += increments.size();
+        long value = counters.getFirst().get();
+        if (value != report.increments) {
+            throw new AssertionError("the counter is " + value + " after " + report.increments + " acknowledged increments");
+        }
+        Linearizability.check(increments, Specification.WORD);
+    }
+}

@@ -1,0 +1,56 @@
+package io.leasehold.trials.replicated;
+
+import java.nio.file.Path;
+import java.util.EnumMap;
+import java.util.HashSet;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// What a torture of replicas has done and found. Only one thread uses it.
+public final class Report {
+    private final long seed;
+    private final long beginNanos = System.nanoTime();
+    final Map<Strike, Integer> strikes = new EnumMap<>(Strike.class);
+    final Set<Path> snapshots = new HashSet<>();
+    int rounds;
+    long reads;
+    long writes;
+    long unknown;
+    long increments;
+    long elements;
+    @Nullable String failure;
+
+    Report(long seed) {
+        this.seed = seed;
+    }
+
+    /// Whether nothing was lost, doubled or stale, and the cluster recovered from every fault.
+    public boolean hasPassed() {
+        return failure == null;
+    }
+
+    double seconds() {
+        return (System.nanoTime() - beginNanos) / 1e9;
+    }
+
+    @Override
+    public String toString() {
+        String kinds = Stream.of(Strike.values())
+                .map(strike -> String.format(Locale.ROOT, "  %-28s%d", strike, strikes.getOrDefault(strike, 0)))
+                .collect(Collectors.joining("\n"));
+        return String.format(Locale.ROOT, """
+                rounds passed                 %,d in %.0f s, seed %d
+                %s
+                map reads, writes             %,d, %,d
+                  writes of unknown outcome   %,d
+                counter increments            %,d
+                queue elements                %,d
+                snapshots seen on disk        %,d
+                %s""", rounds, seconds(), seed, kinds, reads, writes, unknown, increments, elements, snapshots.size(),
+                hasPassed() ? "passed" : "FAILED: " + failure);
+    }
+}

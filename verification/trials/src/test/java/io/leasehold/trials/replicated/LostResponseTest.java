@@ -1,0 +1,48 @@
+package io.leasehold.trials.replicated;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.leasehold.testkit.Await;
+import io.leasehold.testsupport.Relay;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/// A node applies a write and dies before its client has the response. The client sends the write again when the node is back.
+@Tag("long")
+@Timeout(value = 180, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+final class LostResponseTest {
+    @ParameterizedTest
+    @CsvSource({"NONE, 1", "NO_DEDUPLICATION, 2"})
+    void anIncrementCountsTwice_onlyWithoutDeduplication(Mutant mutant, long expected, @TempDir Path root)
+            throws IOException, InterruptedException {
+        try (Nodes nodes = new Nodes(root, 1, mutant, 1); Relay relay = new Relay(nodes.network().port(0))) {
+            nodes.form();
+            var observer = nodes.connect(Nodes.TCP).counter("counter").timeout(Nodes.HANG).replicas(1).open();
+            var counter = nodes.connect(List.of(relay.address()), Nodes.TCP.withPrincipal(DurableNodeMain.STALLER)).counter("counter")
+                    .timeout(Nodes.HANG).open();
+            CompletableFuture<Long> response = CompletableFuture.supplyAsync(counter::incrementAndGet, Thread::startVirtualThread);
+
+            // The request has arrived, and nothing more gets through.
+            nodes.awaitStall(0);
+            relay.hold();
+            nodes.network().partition((_, _) -> true, false);
+            nodes.child(0).tell("go on");
+            Await.until(Nodes.HANG, "the increment is applied", () -> observer.get() == 1);
+            nodes.child(0).kill();
+            relay.cut();
+            relay.restore();
+            nodes.start(0);
+            nodes.child(0).tell("let the retry pass");
+
+            assertThat(response).succeedsWithin(Nodes.HANG).isEqualTo(expected);
+            assertThat(observer.get()).isEqualTo(expected);
+        }
+    }
+}
