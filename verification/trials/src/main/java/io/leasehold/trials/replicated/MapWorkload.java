@@ -120,8 +120,8 @@ final class MapWorkload implements Workload {
         List<Operation> reads = keys.stream().map(this::read).toList();
         operations.addAll(reads);
         Linearizability.checkEach(operations, Specification.MAP_ENTRY);
-        reads.forEach(read -> settled.add(
-                new Operation(read.client(), Kind.SET, read.object(), read.result(), NONE, NONE, read.invokedNanos(), read.returnedNanos())));
+        reads.forEach(read -> settled.add(new Operation(read.client(), Kind.SET, read.object(), read.result(), NONE, NONE,
+                read.invokedNanos(), read.returnedNanos())));
         operations.stream().filter(Operation::isPending).forEach(settled::add);
         report.reads += operations.stream().filter(operation -> operation.kind() == Kind.GET).count();
         report.writes += operations.stream().filter(operation -> operation.kind() != Kind.GET && !operation.isPending()).count();

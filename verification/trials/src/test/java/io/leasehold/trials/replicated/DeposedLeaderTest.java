@@ -6,6 +6,7 @@ import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.RemoteHashMap;
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
@@ -33,20 +34,20 @@ final class DeposedLeaderTest {
     private static CompletableFuture<?> stall(Nodes nodes, int node) throws IOException {
         Session staller = nodes.connect(Nodes.TCP.withPrincipal(DurableNodeMain.STALLER)).session().on(node);
         CompletableFuture<?> request = CompletableFuture.supplyAsync(() -> staller.allocate(Long.BYTES), Thread::startVirtualThread);
-        assertThat(nodes.awaitStall(node)).as("the stalled thread").contains("control");
+        assertThat(nodes.awaitStall(node)).as("the stalled thread is the control thread").isEqualTo("leasehold-node-" + node);
         return request;
     }
 
     @Test
     void itsCopyIsNotBelieved_whileItsControlThreadIsStalledAndItsNicAnswers(@TempDir Path root) throws IOException {
-        try (Nodes nodes = new Nodes(root, 3, Mutant.NONE, 1)) {
+        AtomicLong stoppedNanos = new AtomicLong(Long.MAX_VALUE);
+        // The witness needs a running clock to close.
+        try (Nodes nodes = new Nodes(root, 3, Mutant.NONE, 1); Closeable _ = () -> stoppedNanos.set(Long.MAX_VALUE)) {
             nodes.form();
-            AtomicLong stoppedNanos = new AtomicLong(Long.MAX_VALUE);
             var writer = open(nodes, Nodes.TCP);
             var reader = open(nodes, Nodes.TCP);
             // The witness breaks the assumption about clocks: its authority never ends, so it returns whatever the old copy has.
-            var witness = open(nodes, Nodes.TCP.withTimeouts(Nodes.HANG, Nodes.HANG)
-                    .withClock(() -> Math.min(System.nanoTime(), stoppedNanos.get())));
+            var witness = open(nodes, Nodes.TCP.withClock(() -> Math.min(System.nanoTime(), stoppedNanos.get())));
             writer.put(KEY, "old");
             int leader = nodes.awaitWhole();
             assertThat(reader.get(KEY)).isEqualTo("old");
@@ -61,7 +62,6 @@ final class DeposedLeaderTest {
             assertThat(reader.get(KEY)).isEqualTo("new");
             assertThat(witness.get(KEY)).as("what the NIC of the deposed leader still serves").isEqualTo("old");
             assertThat(request).as("the request that stalls it").isNotCompleted();
-            stoppedNanos.set(Long.MAX_VALUE);
         }
     }
 

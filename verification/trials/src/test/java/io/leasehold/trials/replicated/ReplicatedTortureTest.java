@@ -15,7 +15,8 @@ final class ReplicatedTortureTest {
     @Test
     void aClusterOutlivesEachKindOfStrike() throws Exception {
         long seed = Long.getLong("leasehold.seed", Tier.QUICK_SEED);
-        Report report = ReplicatedTorture.run(new ReplicatedTorture.Plan(3, Strike.values().length, 4, seed, Mutant.NONE), System.err::println);
+        var plan = new ReplicatedTorture.Plan(3, Strike.values().length, 4, seed, Mutant.NONE);
+        Report report = ReplicatedTorture.run(plan, System.err::println);
         assertThat(report.hasPassed()).as("%s", report).isTrue();
         assertThat(report.strikes).containsOnlyKeys(Strike.values());
     }
