@@ -2,8 +2,9 @@ package io.leasehold.trials.replicated;
 
 import com.google.common.base.Splitter;
 import io.leasehold.lease.AccessPolicy;
-import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.AccessRight;
+import io.leasehold.lease.DurableNode;
+import io.leasehold.lease.NodeOptions;
 import io.leasehold.rdma.Link;
 import java.io.FileOutputStream;
 import java.io.IOException;
@@ -15,7 +16,7 @@ import java.util.function.LongSupplier;
 
 /// A durable node that is there to be struck. It ends with its parent, or when it has left its cluster.
 ///
-/// Arguments: its number, its port, its data directory, its log file, the members, a [Mutant], and how many times slower its clock runs.
+/// Arguments: its number, its port, its data directory, its log file, the members, and how many times slower its clock runs.
 public final class DurableNodeMain {
     /// The policy stops at each request of this principal to write. It prints the name of its thread, and goes on after a line of input.
     static final String STALLER = "staller";
@@ -24,7 +25,7 @@ public final class DurableNodeMain {
     private DurableNodeMain() {
     }
 
-    public static void main(String[] arguments) throws IOException, ReflectiveOperationException {
+    public static void main(String[] arguments) throws IOException {
         System.setErr(new PrintStream(new FileOutputStream(arguments[3], true), true, StandardCharsets.UTF_8));
         Semaphore resumed = new Semaphore(0);
         AccessPolicy policy = (principal, _, rights) -> {
@@ -39,9 +40,8 @@ public final class DurableNodeMain {
         // Shared memory would bypass the relays.
         NodeOptions options = usual.withNode(Integer.parseInt(arguments[0])).withPolicy(policy)
                 .withDevice(usual.device().withAddress("127.0.0.1", Integer.parseInt(arguments[1])).withLinks(Link.LOCAL, Link.TCP))
-                .withClock(clock(Integer.parseInt(arguments[6])));
-        Mutant.valueOf(arguments[5]).factory().start(options, Path.of(arguments[2]), Splitter.on(',').splitToList(arguments[4]))
-                .whenEnded().join();
+                .withClock(clock(Integer.parseInt(arguments[5])));
+        DurableNode.start(options, Path.of(arguments[2]), Splitter.on(',').splitToList(arguments[4])).whenEnded().join();
     }
 
     /// A clock that runs `slowness` times slower than the system's.

@@ -1,10 +1,19 @@
 package io.leasehold.trials.replicated;
 
-import io.leasehold.lease.DurableNode;
-import io.leasehold.testkit.simulation.FaultyPackage;
+import com.google.common.io.MoreFiles;
+import com.google.common.io.Resources;
 import io.leasehold.testkit.simulation.PlantedFault;
 import io.leasehold.testkit.simulation.PlantedFault.Change;
-import java.util.List;
+import io.leasehold.testsupport.Jvm;
+import java.io.File;
+import java.io.IOException;
+import java.lang.classfile.ClassFile;
+import java.lang.classfile.ClassTransform;
+import java.lang.classfile.CodeTransform;
+import java.lang.classfile.instruction.InvokeInstruction;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /// What durable nodes do wrong on purpose, to show that the trials notice.
 public enum Mutant {
@@ -17,22 +26,35 @@ public enum Mutant {
 
     private static final String MODULE = "io.leasehold.replication.";
 
-    private List<PlantedFault> faults() {
+    /// The class path of such a node, which begins with a directory for the faulty class. A class loader of its own would not do, because
+    /// Ratis loads the node's transport by name from its own.
+    String classPath(Path directory) throws IOException {
         return switch (this) {
-            case NONE -> List.of();
-            case NO_WAIT -> List.of(PlantedFault.in(MODULE + "raft.Gate.pass", "hasWaited", Change.SKIPPED_AS_TRUE));
-            case NO_DEDUPLICATION -> List.of(PlantedFault.in(MODULE + "state.Machine.run", "instead", Change.SKIPPED));
+            case NONE -> Jvm.CLASS_PATH;
+            case NO_WAIT -> plant(PlantedFault.in(MODULE + "raft.Gate.pass", "hasWaited", Change.SKIPPED_AS_TRUE), directory);
+            case NO_DEDUPLICATION -> plant(PlantedFault.in(MODULE + "state.Machine.run", "instead", Change.SKIPPED), directory);
         };
     }
 
-    /// What starts such a node. Ratis loads its transport by name, from the first context class loader that it meets, so a JVM can have
-    /// only one mutant.
-    DurableNode.Factory factory() throws ReflectiveOperationException {
-        if (this == NONE) {
-            return DurableNode::start;
+    private static String plant(PlantedFault fault, Path directory) throws IOException {
+        String resource = fault.type().replace('.', '/') + ".class";
+        AtomicBoolean isPlanted = new AtomicBoolean();
+        CodeTransform change = (code, element) -> {
+            if (element instanceof InvokeInstruction call && call.name().equalsString(fault.call())) {
+                fault.change().make(code, call);
+                isPlanted.set(true);
+            } else {
+                code.with(element);
+            }
+        };
+        ClassFile classFile = ClassFile.of(ClassFile.DebugElementsOption.DROP_DEBUG);
+        byte[] faulty = classFile.transformClass(classFile.parse(Resources.toByteArray(Resources.getResource(resource))),
+                ClassTransform.transformingMethodBodies(method -> method.methodName().equalsString(fault.method()), change));
+        if (!isPlanted.get()) {
+            throw new IllegalStateException(fault.name() + " does not call " + fault.call() + " any more; say where the fault belongs now");
         }
-        ClassLoader faulty = new FaultyPackage(Class.forName(MODULE + "ReplicationNode"), faults());
-        Thread.currentThread().setContextClassLoader(faulty);
-        return faulty.loadClass(MODULE + "ReplicationNode$Starter").asSubclass(DurableNode.Factory.class).getConstructor().newInstance();
+        MoreFiles.createParentDirectories(directory.resolve(resource));
+        Files.write(directory.resolve(resource), faulty);
+        return directory + File.pathSeparator + Jvm.CLASS_PATH;
     }
 }

@@ -46,7 +46,7 @@ final class Nodes implements AutoCloseable {
 
     private final Path root;
     private final int count;
-    private final Mutant mutant;
+    private final String classPath;
     private final int slowness;
     private final Network network;
     private final Map<Integer, Child> children = new TreeMap<>();
@@ -59,7 +59,7 @@ final class Nodes implements AutoCloseable {
     Nodes(Path root, int count, Mutant mutant, int slowness) throws IOException {
         this.root = root;
         this.count = count;
-        this.mutant = mutant;
+        classPath = mutant.classPath(root.resolve("mutant"));
         this.slowness = slowness;
         network = new Network(count);
     }
@@ -90,8 +90,8 @@ final class Nodes implements AutoCloseable {
     }
 
     void start(int node) throws IOException {
-        Child former = children.put(node, Child.start(DurableNodeMain.class, node, network.port(node), directory(node),
-                root.resolve("node-" + node + ".log"), String.join(",", network.membersOf(node)), mutant, slowness));
+        Child former = children.put(node, Child.start(classPath, DurableNodeMain.class.getName(), node, network.port(node), directory(node),
+                root.resolve("node-" + node + ".log"), String.join(",", network.membersOf(node)), slowness));
         if (former != null) {
             former.close();
         }
