@@ -1,16 +1,25 @@
 package io.leasehold.trials.replicated;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.lease.Session;
-import io.leasehold.lease.SessionOptions;
+import io.leasehold.structures.AccessPath;
 import io.leasehold.structures.Codec;
+import io.leasehold.structures.MapOptions;
 import io.leasehold.structures.RemoteHashMap;
-import java.io.Closeable;
+import io.leasehold.structures.internal.map.ReplicaReader;
+import io.leasehold.structures.internal.replicated.ClusterClient;
+import io.leasehold.structures.internal.replicated.Peers;
+import io.leasehold.structures.internal.replicated.protocol.Place;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Objects;
+import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -26,8 +35,18 @@ final class DeposedLeaderTest {
     /// With all clocks so much slower, an authority lasts 10 s, and Ratis elects a leader as fast as ever.
     private static final int SLOWNESS = 15;
 
-    private static RemoteHashMap<String, String> open(Nodes nodes, SessionOptions options) {
-        return nodes.connect(options).map("map", Codec.UTF_8, Codec.UTF_8).timeout(Nodes.HANG).replicasOn(nodes.all()).open();
+    private static RemoteHashMap<String, String> open(Nodes nodes) {
+        return nodes.connect(Nodes.TCP).map("map", Codec.UTF_8, Codec.UTF_8).timeout(Nodes.HANG).replicasOn(nodes.all()).open();
+    }
+
+    /// The map's own one-sided reader, but with authorities timed by `clock`. It gives the key's row, which ends with the value.
+    private static Supplier<String> readerOn(Nodes nodes, LongSupplier clock) {
+        Peers peers = new Peers(Peers.Seeds.of(nodes.connect(Nodes.TCP).session()), System::nanoTime);
+        ReplicaReader reader = new ReplicaReader(new ClusterClient(peers, Nodes.HANG, clock, new Random(0)), new Place(1, 0),
+                "map", MapOptions.defaults(), AccessPath.ONE_SIDED, true);
+        RemoteHashMap<String, String> fallback = open(nodes);
+        byte[] key = KEY.getBytes(UTF_8);
+        return () -> reader.read(table -> new String(Objects.requireNonNull(table.get(key)), UTF_8), _ -> fallback.get(KEY));
     }
 
     /// Returns when the node's control thread is stuck in its policy.
@@ -40,19 +59,18 @@ final class DeposedLeaderTest {
 
     @Test
     void itsCopyIsNotBelieved_whileItsControlThreadIsStalledAndItsNicAnswers(@TempDir Path root) throws IOException {
-        AtomicLong stoppedNanos = new AtomicLong(Long.MAX_VALUE);
-        // The witness needs a running clock to close.
-        try (Nodes nodes = new Nodes(root, 3, Mutant.NONE, 1); Closeable _ = () -> stoppedNanos.set(Long.MAX_VALUE)) {
+        try (Nodes nodes = new Nodes(root, 3, Mutant.NONE, 1)) {
             nodes.form();
-            var writer = open(nodes, Nodes.TCP);
-            var reader = open(nodes, Nodes.TCP);
+            AtomicLong stoppedNanos = new AtomicLong(Long.MAX_VALUE);
+            var writer = open(nodes);
+            var reader = open(nodes);
             // The witness breaks the assumption about clocks: its authority never ends, so it returns whatever the old copy has.
-            var witness = open(nodes, Nodes.TCP.withClock(() -> Math.min(System.nanoTime(), stoppedNanos.get())));
+            var witness = readerOn(nodes, () -> Math.min(System.nanoTime(), stoppedNanos.get()));
             writer.put(KEY, "old");
             int leader = nodes.awaitWhole();
             assertThat(reader.get(KEY)).isEqualTo("old");
             stoppedNanos.set(System.nanoTime());
-            assertThat(witness.get(KEY)).isEqualTo("old");
+            assertThat(witness.get()).endsWith("old");
 
             CompletableFuture<?> request = stall(nodes, leader);
             assertThat(reader.get(KEY)).isEqualTo("old");
@@ -60,7 +78,7 @@ final class DeposedLeaderTest {
             writer.put(KEY, "new");
 
             assertThat(reader.get(KEY)).isEqualTo("new");
-            assertThat(witness.get(KEY)).as("what the NIC of the deposed leader still serves").isEqualTo("old");
+            assertThat(witness.get()).as("what the NIC of the deposed leader still serves").endsWith("old");
             assertThat(request).as("the request that stalls it").isNotCompleted();
         }
     }
@@ -70,16 +88,16 @@ final class DeposedLeaderTest {
     void aReadIsStale_onlyIfTheNewLeaderSkipsItsWait(Mutant mutant, String expected, @TempDir Path root) throws IOException {
         try (Nodes nodes = new Nodes(root, 3, mutant, SLOWNESS)) {
             nodes.form();
-            var writer = open(nodes, Nodes.TCP);
-            var reader = open(nodes, Nodes.TCP.withClock(DurableNodeMain.clock(SLOWNESS)));
+            var writer = open(nodes);
+            var reader = readerOn(nodes, DurableNodeMain.clock(SLOWNESS));
             writer.put(KEY, "old");
             int leader = nodes.awaitWhole();
-            assertThat(reader.get(KEY)).isEqualTo("old");
+            assertThat(reader.get()).endsWith("old");
 
             nodes.network().isolate(leader, false);
             writer.put(KEY, "new");
 
-            assertThat(reader.get(KEY)).isEqualTo(expected);
+            assertThat(reader.get()).endsWith(expected);
         }
     }
 }
