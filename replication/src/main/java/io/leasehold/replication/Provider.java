@@ -60,7 +60,11 @@ final class Provider implements CallProvider {
         } catch (IllegalArgumentException e) {
             return CompletableFuture.completedFuture(new Response(0, new Answer.Invalid(String.valueOf(e.getMessage()))).encode());
         }
-        return serve(call, request).thenApply(Response::encode);
+        CompletableFuture<Response> response = serve(call, request);
+        CompletableFuture<byte[]> encoded = response.thenApply(Response::encode);
+        // A dependent stage does not pass a cancellation back.
+        CompletableFuture<byte[]> _ = encoded.whenComplete((_, _) -> response.cancel(false));
+        return encoded;
     }
 
     private CompletableFuture<Response> serve(Call call, Request request) {

@@ -188,6 +188,10 @@ public final class ReplicationNode implements DurableNode {
     private Answer.Status status() {
         Groups all = groups;
         Peers others = peers;
+        if (all != null && others != null) {
+            // The keeper learns it only in its next round, and a client that has just changed the members must see that.
+            others.learn(all.catalogue().layout());
+        }
         return new Answer.Status(data.identity().cluster(), roomBytes(), others == null ? Layout.UNFOUNDED : others.layout(),
                 all == null ? List.of() : all.progress());
     }

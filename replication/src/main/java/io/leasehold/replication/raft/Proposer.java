@@ -126,6 +126,12 @@ public final class Proposer {
                 : List.of(new Entry.Attach(slot, spec, node.random().nextInt()), item);
         Pending pending = new Pending(items, bytes + ITEM_BYTES, new CompletableFuture<>());
         queue.add(pending);
+        // Clients repeat what has timed out, so the queue of a leader that cannot apply would otherwise grow without bound.
+        CompletableFuture<Response> _ = pending.response.whenComplete((_, _) -> {
+            if (pending.response.isCancelled()) {
+                queue.remove(pending);
+            }
+        });
         if (isClosed) {
             refuseAll();
         }
