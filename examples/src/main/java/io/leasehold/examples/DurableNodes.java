@@ -52,7 +52,7 @@ final class DurableNodes implements AutoCloseable {
         List<ServerSocket> held = new ArrayList<>();
         try {
             while (held.size() < count) {
-                held.add(new ServerSocket(0, 1, InetAddress.getByName(HOST)));
+                held.add(new ServerSocket(0, 1, InetAddress.ofLiteral(HOST)));
             }
             return held.stream().map(socket -> HOST + ":" + socket.getLocalPort()).toList();
         } finally {

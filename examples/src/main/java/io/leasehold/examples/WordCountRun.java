@@ -34,6 +34,8 @@ final class WordCountRun {
     private static final Duration START_PATIENCE = Duration.ofSeconds(30);
     private static final Duration STALL_PATIENCE = Duration.ofSeconds(120);
     private static final Duration TICK = Duration.ofMillis(200);
+    /// A fast machine counts half of a short text within one tick, so a run that is to kill half-way polls more often until then.
+    private static final Duration AIMING_TICK = Duration.ofMillis(20);
     private static final int WORDS_SHOWN = 10;
 
     private final Options options;
@@ -222,7 +224,7 @@ final class WordCountRun {
         long movedNanos = System.nanoTime();
         boolean killed = false;
         while (!progress.isComplete()) {
-            TimeUnit.NANOSECONDS.sleep(TICK.toNanos());
+            TimeUnit.NANOSECONDS.sleep((options.killConsumer() && !killed ? AIMING_TICK : TICK).toNanos());
             requireWorkers(progress);
             if (progress.update(store)) {
                 movedNanos = System.nanoTime();
@@ -241,11 +243,18 @@ final class WordCountRun {
 
     private void killWhatWasAsked(WordCountStore store, Progress progress) throws InterruptedException {
         if (options.killConsumer()) {
-            consumers.getLast().kill();
+            consumers.getLast().killAndWait();
+            mournIfKilled(consumers.getLast(), progress);
         }
         if (options.killNode() && durable != null) {
             ChildProcess leader = durable.killLeader(store.session(), WordCountStore.TALLIES_GROUP);
             progress.say(leader.describe() + " while it led the map of the words, at " + progress);
+        }
+    }
+
+    private void mournIfKilled(ChildProcess consumer, Progress progress) {
+        if (consumer.wasKilled() && mourned.add(consumer)) {
+            progress.say(consumer.describe() + "; what it held is delivered again after " + WordCountStore.VISIBILITY.toSeconds() + " s");
         }
     }
 
@@ -265,10 +274,8 @@ final class WordCountRun {
             }
         }
         for (ChildProcess consumer : consumers) {
-            if (consumer.wasKilled() && mourned.add(consumer)) {
-                progress.say(consumer.describe() + "; what it held is delivered again after "
-                        + WordCountStore.VISIBILITY.toSeconds() + " s");
-            } else if (!consumer.isAlive() && !consumer.wasKilled()) {
+            mournIfKilled(consumer, progress);
+            if (!consumer.isAlive() && !consumer.wasKilled()) {
                 throw new IllegalStateException(consumer.describe() + " before all chunks were counted");
             }
         }
