@@ -81,6 +81,8 @@ final class RenewedLeasesTest {
                 List<Long> batch = new ArrayList<>();
                 for (long key = 0; key < KEYS; key++) {
                     map.put(key, key);
+                    // An old address counts only in a chunk that is leased, and an insertion leases one only if fingerprints collide.
+                    map.get(key);
                     if (key < BATCH) {
                         batch.add(key);
                     }
