@@ -115,6 +115,16 @@ final class ReplicatedStructuresTest {
     }
 
     @Test
+    void aClientThatKnowsOnlyOneMemberFindsTheLeaders() {
+        client.counter("through any").timeout(LONG).replicasOn(1).open();
+        for (int node = 0; node < 3; node++) {
+            try (Leasehold single = Leasehold.connect(cluster.addresses().get(node))) {
+                assertThat(single.counter("through any").timeout(LONG).open().getAndIncrement()).isEqualTo(node);
+            }
+        }
+    }
+
+    @Test
     void whatDoesNotFitIsRefusedClearly() {
         map("taken").replicas(3).open();
         map("volatile").open();

@@ -69,10 +69,7 @@ public final class Members {
                     nodes.stream().filter(node -> !statuses.containsKey(node)).toList(),
                     node -> CompletableFuture.supplyAsync(() -> peers.describe(node, DESCRIBE_TIMEOUT), Thread::startVirtualThread));
             asked.forEach((node, status) -> statuses.put(node, status.join()));
-            for (Answer.Status status : statuses.values().stream().flatMap(Optional::stream).toList()) {
-                peers.bindTo(peers.cluster() != 0 ? peers.cluster() : status.cluster());
-                peers.learn(status.layout());
-            }
+            statuses.values().stream().flatMap(Optional::stream).forEach(status -> peers.adopt(status.layout()));
         }
         if (peers.layout().members().isEmpty()) {
             throw NodeUnavailableException.of("no node that responds knows the members; the cluster forms when most of them run", null);

@@ -101,10 +101,7 @@ public final class ClusterClient {
     /// Runs an operation on the catalogue, and learns the layout from its answer.
     public Answer.Listing onCatalogue(Operation.OnCatalogue operation, Deadline deadline) {
         Answer.Listing listing = run(Place.CATALOGUE, operation, Answer.Listing.class, deadline);
-        if (peers.cluster() == 0) {
-            peers.bindTo(listing.layout().cluster());
-        }
-        peers.learn(listing.layout());
+        peers.adopt(listing.layout());
         return listing;
     }
 

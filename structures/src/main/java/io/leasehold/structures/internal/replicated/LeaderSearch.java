@@ -107,7 +107,7 @@ final class LeaderSearch {
         // The group may have moved to nodes that this client has not heard of.
         if (++rounds % ROUNDS_PER_LAYOUT == 0 || (hint >= 0 && !peers.holders(group).contains(hint))) {
             List<Integer> members = peers.holders(Place.CATALOGUE.group());
-            peers.describe(members.get(random.nextInt(members.size())), DESCRIBE_TIMEOUT);
+            peers.describe(members.get(random.nextInt(members.size())), DESCRIBE_TIMEOUT).ifPresent(status -> peers.adopt(status.layout()));
         }
         Uninterruptibles.sleepUninterruptibly(Duration.ofNanos(Backoff.nanos(random, rounds - 1, PAUSE_MIN_NANOS, PAUSE_MAX_NANOS)));
         tried.clear();

@@ -76,6 +76,14 @@ public final class Peers {
         }
     }
 
+    /// As [#learn], and takes the layout's cluster for its own if it has none yet.
+    public void adopt(Layout other) {
+        if (cluster == 0) {
+            bindTo(other.cluster());
+        }
+        learn(other);
+    }
+
     /// The nodes that may lead a group.
     public List<Integer> holders(int group) {
         List<Integer> listed = layout().holders(group);
