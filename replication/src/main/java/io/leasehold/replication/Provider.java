@@ -78,7 +78,7 @@ final class Provider implements CallProvider {
         }
         if (all != null && request.body() instanceof Request.Raft raft) {
             guard.check(call.principal(), Guard.RAFT, true);
-            return CompletableFuture.supplyAsync(() -> receive(all, raft), raftThreads);
+            return CompletableFuture.supplyAsync(() -> receive(all, request.group(), raft), raftThreads);
         }
         Proposer proposer = all == null ? null : all.proposer(request.group());
         if (all == null || proposer == null) {
@@ -91,9 +91,9 @@ final class Provider implements CallProvider {
                 : onStructure(call, request, proposer, all.catalogue());
     }
 
-    private static Response receive(Groups all, Request.Raft raft) {
+    private static Response receive(Groups all, int group, Request.Raft raft) {
         try {
-            return new Response(0, new Answer.Data(all.receive(raft)));
+            return new Response(0, new Answer.Data(all.receive(group, raft)));
         } catch (IOException | RuntimeException e) {
             return new Response(0, new Answer.Invalid(e.toString()));
         }

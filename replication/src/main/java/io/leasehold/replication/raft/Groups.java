@@ -120,8 +120,10 @@ public final class Groups implements AutoCloseable {
     }
 
     /// Handles a message from another replica.
-    public byte[] receive(Request.Raft call) throws IOException {
-        return Transport.receive(server, call);
+    public byte[] receive(int group, Request.Raft call) throws IOException {
+        Proposer proposer = proposer(group);
+        return proposer != null && call.method() == Transport.SNAPSHOT ? proposer.replica().receiveSnapshot(server, call)
+                : Transport.receive(server, call);
     }
 
     public List<Answer.Progress> progress() {

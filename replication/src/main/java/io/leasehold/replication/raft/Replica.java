@@ -1,5 +1,6 @@
 package io.leasehold.replication.raft;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.replication.state.Catalogue;
 import io.leasehold.replication.state.Contents;
 import io.leasehold.replication.state.Entry;
@@ -8,6 +9,7 @@ import io.leasehold.replication.state.Machine;
 import io.leasehold.replication.state.Structures;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
 import io.leasehold.structures.internal.replicated.protocol.Place;
+import io.leasehold.structures.internal.replicated.protocol.Request;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -19,7 +21,9 @@ import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.ReentrantLock;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
@@ -37,6 +41,9 @@ import org.jspecify.annotations.Nullable;
 
 /// This node's replica of one group, as Ratis drives it. Thread-safe.
 public final class Replica extends BaseStateMachine {
+    /// Less than the leader waits for a response.
+    private static final Duration LOAD_WAIT = Duration.ofSeconds(30);
+
     private final int group;
     private final Surroundings node;
     private final Snapshots snapshots;
@@ -47,7 +54,8 @@ public final class Replica extends BaseStateMachine {
     private volatile @Nullable Machine machine;
     /// When this replica last applied an authority, or something that may hide one.
     private volatile OptionalLong authorisedNanos = OptionalLong.empty();
-    private volatile boolean isPaused;
+    /// Completes when the snapshot that came last has been loaded.
+    private volatile CompletableFuture<Void> loaded = CompletableFuture.completedFuture(null);
     private volatile boolean isStopped;
 
     private record Watch(int slot, boolean forRoom, CompletableFuture<Boolean> ready) {
@@ -106,13 +114,13 @@ public final class Replica extends BaseStateMachine {
 
     @Override
     public LifeCycle.State getLifeCycleState() {
-        return isPaused ? LifeCycle.State.PAUSED : LifeCycle.State.RUNNING;
+        return loaded.isDone() ? LifeCycle.State.RUNNING : LifeCycle.State.PAUSED;
     }
 
     /// Ratis is about to put a snapshot from the leader in place.
     @Override
     public void pause() {
-        isPaused = true;
+        loaded = new CompletableFuture<>();
         try {
             snapshots.syncReceived();
         } catch (IOException e) {
@@ -124,14 +132,25 @@ public final class Replica extends BaseStateMachine {
     @Override
     public void reinitialize() throws IOException {
         try {
-            // Ratis would overlook a further snapshot that comes meanwhile.
-            while (isPaused) {
-                isPaused = false;
-                load();
-            }
+            load();
         } catch (IOException | RuntimeException e) {
             fail(e);
             throw e;
+        } finally {
+            loaded.complete(null);
+        }
+    }
+
+    /// Has Ratis take a piece of a snapshot, once the last snapshot has been loaded. Ratis would otherwise move that one's file away under
+    /// the loader, and then overlook the new one.
+    byte[] receiveSnapshot(RaftServer server, Request.Raft call) throws IOException {
+        synchronized (snapshots) {
+            try {
+                Uninterruptibles.getUninterruptibly(loaded, LOAD_WAIT);
+            } catch (ExecutionException | TimeoutException e) {
+                throw new IOException("group " + group + " is still loading a snapshot", e);
+            }
+            return Transport.receive(server, call);
         }
     }
 

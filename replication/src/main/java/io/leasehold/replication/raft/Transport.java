@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 public final class Transport implements RaftServerRpc {
     private static final int VOTE = 1;
     private static final int APPEND = 2;
-    private static final int SNAPSHOT = 3;
+    static final int SNAPSHOT = 3;
     private static final int ELECT = 4;
     /// An election waits for the slowest voter if the others disagree.
     private static final Duration VOTE_TIMEOUT = Duration.ofMillis(500);

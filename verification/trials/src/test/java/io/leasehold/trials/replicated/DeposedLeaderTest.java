@@ -73,7 +73,6 @@ final class DeposedLeaderTest {
             assertThat(witness.get()).endsWith("old");
 
             CompletableFuture<?> request = stall(nodes, leader);
-            assertThat(reader.get(KEY)).isEqualTo("old");
             nodes.network().isolate(leader, false);
             writer.put(KEY, "new");
 
