@@ -38,6 +38,8 @@ code=$?
 # Who does not end when its time is over is killed, which looks like any other kill.
 if ((code == 137 && SECONDS - started >= guest_seconds)); then code=124; fi
 if ((code == 124)); then say "out of time: $guest_seconds s"; fi
+# The console is quiet, and a driver's warning may be the only trace of why a command failed.
+dmesg | grep -F 'WARNING:' | while read -r warning; do say "the kernel warned: $warning"; done
 say "exit code $code"
 echo "$code" >"$guest_files.code"
 sync

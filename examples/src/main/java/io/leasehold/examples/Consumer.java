@@ -1,6 +1,7 @@
 package io.leasehold.examples;
 
 import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.structures.Delivery;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -8,6 +9,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /// A process of [WordCount] that takes chunks off the queue and merges their words into the map.
@@ -32,11 +34,20 @@ final class Consumer {
     static int run(WordCountStore.Place place, int number) throws InterruptedException {
         Lifeline lifeline = Lifeline.ofStandardInput();
         try (WordCountStore store = WordCountStore.open(place)) {
-            Consumer consumer = new Consumer(store, number);
-            while (!lifeline.isCut()) {
-                consumer.count(consumer.receive());
-            }
+            consume(store, number, lifeline::isCut);
             return 0;
+        }
+    }
+
+    static void consume(WordCountStore store, int number, BooleanSupplier isOver) throws InterruptedException {
+        Consumer consumer = new Consumer(store, number);
+        while (!isOver.getAsBoolean()) {
+            try {
+                consumer.count(consumer.receive());
+            } catch (OutcomeUnknownException e) {
+                // A broken connection is as harmless as a crash: the queue delivers the unacknowledged chunks again.
+                System.err.println("consumer " + number + " leaves its chunks to the queue: " + e.getMessage());
+            }
         }
     }
 

@@ -1,5 +1,6 @@
 package io.leasehold.examples;
 
+import io.leasehold.lease.OutcomeUnknownException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -23,11 +24,25 @@ final class Producer {
                 if (lifeline.isCut()) {
                     return 1;
                 }
-                if (chunk.number() % shares == share && !store.chunks().offer(chunk, ROOM_PATIENCE_SECONDS, TimeUnit.SECONDS)) {
-                    throw new IllegalStateException("the queue was full for " + ROOM_PATIENCE_SECONDS + " s");
+                if (chunk.number() % shares == share) {
+                    put(store, chunk);
                 }
             }
             return 0;
+        }
+    }
+
+    static void put(WordCountStore store, Chunk chunk) throws InterruptedException {
+        while (true) {
+            try {
+                if (store.chunks().offer(chunk, ROOM_PATIENCE_SECONDS, TimeUnit.SECONDS)) {
+                    return;
+                }
+                throw new IllegalStateException("the queue was full for " + ROOM_PATIENCE_SECONDS + " s");
+            } catch (OutcomeUnknownException e) {
+                // Consumers count a chunk once, however often it is queued.
+                System.err.println("a producer puts chunk " + chunk.number() + " again: " + e.getMessage());
+            }
         }
     }
 }
