@@ -1,5 +1,6 @@
 package io.leasehold.replication;
 
+import com.google.common.base.Throwables;
 import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.call.Call;
 import io.leasehold.lease.call.CallProvider;
@@ -29,7 +30,7 @@ final class Provider implements CallProvider {
     private final DataDirectory data;
     private final Supplier<@Nullable Groups> groups;
     private final Supplier<Answer.Status> status;
-    /// Ratis blocks until it has synced an entry, and a connection's thread must not.
+    /// Ratis may block, as to store a vote, and a connection's thread must not.
     private final ExecutorService raftThreads =
             Executors.newCachedThreadPool(Thread.ofPlatform().daemon().name("leasehold-raft").factory());
 
@@ -78,7 +79,9 @@ final class Provider implements CallProvider {
         }
         if (all != null && request.body() instanceof Request.Raft raft) {
             guard.check(call.principal(), Guard.RAFT, true);
-            return CompletableFuture.supplyAsync(() -> receive(all, request.group(), raft), raftThreads);
+            return CompletableFuture.supplyAsync(() -> receive(all, request.group(), raft), raftThreads).thenCompose(reply -> reply)
+                    .handle((reply, failure) -> new Response(0, failure == null ? new Answer.Data(reply)
+                            : new Answer.Invalid(Throwables.getRootCause(failure).toString())));
         }
         Proposer proposer = all == null ? null : all.proposer(request.group());
         if (all == null || proposer == null) {
@@ -91,11 +94,11 @@ final class Provider implements CallProvider {
                 : onStructure(call, request, proposer, all.catalogue());
     }
 
-    private static Response receive(Groups all, int group, Request.Raft raft) {
+    private static CompletableFuture<byte[]> receive(Groups all, int group, Request.Raft raft) {
         try {
-            return new Response(0, new Answer.Data(all.receive(group, raft)));
-        } catch (IOException | RuntimeException e) {
-            return new Response(0, new Answer.Invalid(e.toString()));
+            return all.receive(group, raft);
+        } catch (IOException e) {
+            return CompletableFuture.failedFuture(e);
         }
     }
 

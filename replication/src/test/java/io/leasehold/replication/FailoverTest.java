@@ -210,6 +210,15 @@ final class FailoverTest {
 
     @Tag("long")
     @Test
+    void newStructuresAvoidANodeThatIsDown() {
+        cluster.stop(2);
+        for (int i = 0; i < 6; i++) {
+            assertThat(client.counter("counter " + i).timeout(LONG).replicas(1 + i / 3).open().incrementAndGet()).isOne();
+        }
+    }
+
+    @Tag("long")
+    @Test
     void aDirectoryOfAnotherClusterIsRefused(@TempDir Path elsewhere) {
         try (TestCluster other = new TestCluster(elsewhere, 3)) {
             other.connect().counter("any").replicas(3).open();

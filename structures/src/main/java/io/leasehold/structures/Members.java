@@ -1,7 +1,6 @@
 package io.leasehold.structures;
 
 import com.google.common.base.Preconditions;
-import com.google.common.collect.Maps;
 import io.leasehold.lease.Cluster;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.Session;
@@ -10,21 +9,17 @@ import io.leasehold.structures.internal.replicated.Peers;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
 import io.leasehold.structures.internal.replicated.protocol.Layout;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
-import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 
 /// The members of a durable cluster and their replicas, for its operator. Thread-safe.
 ///
 /// Changing the members needs a majority of them, and the policy's consent to WRITE on the named memory `leasehold/members`.
 public final class Members {
-    private static final Duration DESCRIBE_TIMEOUT = Duration.ofSeconds(2);
-
     private final ClusterClient client;
 
     /// Where a member is in its life.
@@ -65,10 +60,7 @@ public final class Members {
         Map<Integer, Optional<Answer.Status>> statuses = new HashMap<>();
         // The first responses tell of further members.
         for (List<Integer> nodes = peers.holders(0); !statuses.keySet().containsAll(nodes); nodes = peers.holders(0)) {
-            Map<Integer, CompletableFuture<Optional<Answer.Status>>> asked = Maps.toMap(
-                    nodes.stream().filter(node -> !statuses.containsKey(node)).toList(),
-                    node -> CompletableFuture.supplyAsync(() -> peers.describe(node, DESCRIBE_TIMEOUT), Thread::startVirtualThread));
-            asked.forEach((node, status) -> statuses.put(node, status.join()));
+            statuses.putAll(peers.describeAll(nodes.stream().filter(node -> !statuses.containsKey(node)).toList()));
             statuses.values().stream().flatMap(Optional::stream).forEach(status -> peers.adopt(status.layout()));
         }
         if (peers.layout().members().isEmpty()) {

@@ -6,13 +6,16 @@ import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.Session;
 import io.leasehold.structures.internal.replicated.ClusterClient;
 import io.leasehold.structures.internal.replicated.Deadline;
+import io.leasehold.structures.internal.replicated.Peers;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
+import io.leasehold.structures.internal.replicated.protocol.Layout;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.replicated.protocol.Place;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
 import io.leasehold.structures.internal.replicated.protocol.Structure;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
@@ -70,12 +73,24 @@ record Replication(int replicas, List<Integer> nodes, int partitions, boolean is
         Preconditions.checkArgument(!recreates || (found.isEmpty() && replicas == 0), "recreateIfLost is for unreplicated structures");
         if (found.isEmpty() && replicas > 0) {
             requireNoVolatile(session, name, spec.get().kind());
-            found = client.onCatalogue(new Operation.Create(spec.get(), replicas, nodes, partitions), deadline).structure();
+            List<Integer> candidates = nodes.isEmpty() ? responding(client.peers()) : nodes;
+            found = client.onCatalogue(new Operation.Create(spec.get(), replicas, candidates, partitions), deadline).structure();
             // This entry tells the followers that the last is committed, so they start their replicas without waiting for a heartbeat.
             client.onCatalogue(new Operation.Find(""), deadline);
         }
         found.ifPresent(structure -> requireSame(structure, spec.get()));
         return found.map(structure -> new Opened(client, structure));
+    }
+
+    /// The active members that respond, if some do not and these suffice; otherwise none, which leaves the choice to the catalogue.
+    private List<Integer> responding(Peers peers) {
+        List<Integer> active = peers.layout().members().stream().filter(Layout.Member::isActive).map(Layout.Member::node).toList();
+        if (active.size() <= replicas) {
+            return List.of();
+        }
+        Map<Integer, Optional<Answer.Status>> statuses = peers.describeAll(active);
+        List<Integer> responding = active.stream().filter(node -> statuses.getOrDefault(node, Optional.empty()).isPresent()).toList();
+        return responding.size() < replicas || responding.equals(active) ? List.of() : responding;
     }
 
     /// A replicated structure would hide an unreplicated one from all later clients. One on a node that is down cannot be found.

@@ -38,7 +38,8 @@ public final class ReplicationCommand implements Callable<Integer> {
     @Option(names = "--value-bytes", paramLabel = "N", description = "the length of a value")
     private int valueBytes = 100;
 
-    @Option(names = "--warm-up-seconds", paramLabel = "N", description = "how long each subject reads, or writes, before anything counts")
+    @Option(names = "--warm-up-seconds", paramLabel = "N",
+            description = "how long each subject reads before anything counts; it writes three times as long")
     private int warmUpSeconds = 8;
 
     @Option(names = "--rounds", paramLabel = "N", description = "interleaved rounds that count")

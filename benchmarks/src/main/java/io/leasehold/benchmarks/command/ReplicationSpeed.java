@@ -30,6 +30,8 @@ import java.util.Optional;
 /// Reads and writes of a replicated map beside its baselines, in interleaved rounds.
 record ReplicationSpeed(Workload data, List<Link> links, int rounds, Duration warmUp, Duration turn) {
     private static final int MANY = 64;
+    /// The JIT compiles by the count of calls, and the code of an entry runs only some hundred times a second.
+    private static final int WRITE_WARM_UPS = 3;
 
     List<Bar> reads() throws Exception {
         Results results = measure(false);
@@ -76,7 +78,8 @@ record ReplicationSpeed(Workload data, List<Link> links, int rounds, Duration wa
                 clients.forEach((subject, client) -> trials.add(new Trial(subject, cell(writes, callers),
                         (nanos, sink) -> client.perform(new RunCallers(data, writes, callers, nanos)).report(true, sink))));
             }
-            Results results = new Rounds(trials, rounds, new Progress(System.err)).run(warmUp, turn);
+            Results results = new Rounds(trials, rounds, new Progress(System.err))
+                    .run(writes ? warmUp.multipliedBy(WRITE_WARM_UPS) : warmUp, turn);
             if (writes) {
                 for (Worker client : clients.values()) {
                     client.perform(new RunCallers(data, false, MANY, turn.toNanos()));

@@ -61,8 +61,9 @@ public final class DurableNodes implements Quorum {
         return new DurableConnector(addresses, link, true);
     }
 
+    /// A map on the first node alone, as a leader's copy is. A client of all nodes would spread it, which slows reads on few cores.
     public Connector unreplicated(Link link) {
-        return new DurableConnector(addresses, link, false);
+        return new DurableConnector(addresses.substring(0, addresses.indexOf(',')), link, false);
     }
 
     /// Waits until all nodes have joined, since a map with three replicas is refused before.

@@ -119,11 +119,13 @@ public final class Groups implements AutoCloseable {
         return proposer != null && proposer.replica().contents() instanceof Catalogue catalogue ? catalogue : new Catalogue();
     }
 
-    /// Handles a message from another replica.
-    public byte[] receive(int group, Request.Raft call) throws IOException {
+    /// Handles a message from another replica. It may block, but not for the sync of an entry.
+    public CompletableFuture<byte[]> receive(int group, Request.Raft call) throws IOException {
         Proposer proposer = proposer(group);
-        return proposer != null && call.method() == Transport.SNAPSHOT ? proposer.replica().receiveSnapshot(server, call)
-                : Transport.receive(server, call);
+        if (proposer == null) {
+            throw new IOException("this node runs no replica of group " + group);
+        }
+        return proposer.replica().receive(server, call);
     }
 
     public List<Answer.Progress> progress() {

@@ -16,9 +16,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.LinkedBlockingQueue;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftClientRequest;
@@ -32,6 +30,7 @@ import org.jspecify.annotations.Nullable;
 public final class Proposer {
     private static final System.Logger LOG = System.getLogger(Proposer.class.getName());
     private static final Duration WATCH_TIMEOUT = Duration.ofSeconds(1);
+    private static final long LINGER_NANOS_MAX = 20_000_000;
     /// What an item may take in an entry besides its request: the structure that it attaches.
     private static final int ITEM_BYTES = 1 << 10;
 
@@ -42,13 +41,21 @@ public final class Proposer {
     private final Surroundings node;
     private final Gate gate;
     private final ClientId client = ClientId.randomId();
-    private final BlockingQueue<Pending> queue = new LinkedBlockingQueue<>();
+    private final Backlog<Pending> backlog = new Backlog<>(Settings.ENTRY_BYTES);
     private final Thread thread;
     private long calls;
     private volatile boolean isClosed;
 
-    /// @param items the last has the answer
-    private record Pending(List<Entry.Item> items, int bytes, CompletableFuture<Response> response) {
+    private static final class Pending {
+        /// The last has the answer.
+        final List<Entry.Item> items;
+        final int bytes;
+        final CompletableFuture<Response> response = new CompletableFuture<>();
+
+        Pending(List<Entry.Item> items, int bytes) {
+            this.items = items;
+            this.bytes = bytes;
+        }
     }
 
     Proposer(int group, RaftServer server, DivisionInfo role, Replica replica, Surroundings node) {
@@ -116,39 +123,37 @@ public final class Proposer {
 
     /// Appends an entry if keys have expired or claims have lapsed, since only entries advance the time of the log.
     void tick() {
-        if (queue.isEmpty() && replica.contents() instanceof Structures structures && structures.dueMicros() <= node.wallMicros()) {
-            queue.add(new Pending(List.of(), 0, new CompletableFuture<>()));
+        if (backlog.size() == 0 && replica.contents() instanceof Structures structures && structures.dueMicros() <= node.wallMicros()) {
+            backlog.add(new Pending(List.of(), 0), 0);
         }
     }
 
     private CompletableFuture<Response> enqueue(int slot, @Nullable Spec spec, Entry.Item item, int bytes) {
         List<Entry.Item> items = spec == null || replica.find(slot) != null ? List.of(item)
                 : List.of(new Entry.Attach(slot, spec, node.random().nextInt()), item);
-        Pending pending = new Pending(items, bytes + ITEM_BYTES, new CompletableFuture<>());
-        queue.add(pending);
-        // Clients repeat what has timed out, so the queue of a leader that cannot apply would otherwise grow without bound.
+        Pending pending = new Pending(items, bytes + ITEM_BYTES);
+        if (!backlog.add(pending, pending.bytes)) {
+            pending.response.complete(redirect());
+        }
+        // Clients repeat what has timed out, so the backlog of a leader that cannot apply would otherwise grow without bound.
         CompletableFuture<Response> _ = pending.response.whenComplete((_, _) -> {
             if (pending.response.isCancelled()) {
-                queue.remove(pending);
+                backlog.withdraw(pending);
             }
         });
-        if (isClosed) {
-            refuseAll();
-        }
         return pending.response;
     }
 
     private void run() {
         try {
-            while (!isClosed) {
-                Pending first = queue.take();
+            for (List<Pending> batch = backlog.take(); !batch.isEmpty(); batch = backlog.take()) {
                 long term = gate.pass(role);
                 if (term < 0) {
-                    first.response.complete(redirect());
-                } else if (first.bytes > Settings.ENTRY_BYTES) {
-                    appendInPieces(term, first);
+                    refuse(batch);
+                } else if (batch.getFirst().bytes > Settings.ENTRY_BYTES) {
+                    appendInPieces(term, batch.getFirst());
                 } else {
-                    append(term, gather(first));
+                    append(term, batch);
                 }
             }
         } catch (InterruptedException _) {
@@ -158,20 +163,11 @@ public final class Proposer {
         }
     }
 
-    private List<Pending> gather(Pending first) {
-        List<Pending> batch = new ArrayList<>(List.of(first));
-        int bytes = first.bytes;
-        for (Pending next = queue.peek(); next != null && bytes + next.bytes <= Settings.ENTRY_BYTES; next = queue.peek()) {
-            if (queue.remove(next)) {
-                bytes += next.bytes;
-                batch.add(next);
-            }
-        }
-        return batch;
-    }
-
-    private void append(long term, List<Pending> batch) {
+    private void append(long term, List<Pending> batch) throws InterruptedException {
+        long startNanos = node.clock().getAsLong();
         List<Answer> answers = submit(term, batch.stream().flatMap(pending -> pending.items.stream()).toList());
+        long entryNanos = node.clock().getAsLong() - startNanos;
+        int callers = batch.size() + backlog.size();
         int end = 0;
         for (Pending pending : batch) {
             end += pending.items.size();
@@ -180,11 +176,14 @@ public final class Proposer {
         if (!answers.isEmpty() || batch.getFirst().items.isEmpty()) {
             tickAgain();
         }
+        if (callers > 1) {
+            backlog.linger(callers, Math.min(entryNanos, LINGER_NANOS_MAX));
+        }
     }
 
     /// One entry removes only so many expired keys.
     private void tickAgain() {
-        if (queue.isEmpty() && replica.contents() instanceof Structures structures && structures.dueMicros() <= replica.timeMicros()
+        if (backlog.size() == 0 && replica.contents() instanceof Structures structures && structures.dueMicros() <= replica.timeMicros()
                 && role.isLeader()) {
             tick();
         }
@@ -230,17 +229,14 @@ public final class Proposer {
         }
     }
 
-    private void refuseAll() {
-        for (Pending pending = queue.poll(); pending != null; pending = queue.poll()) {
-            pending.response.complete(redirect());
-        }
+    private void refuse(List<Pending> requests) {
+        requests.forEach(pending -> pending.response.complete(redirect()));
     }
 
     /// Takes no more requests. The thread ends when Ratis has answered for the entry in flight.
     void close() {
         isClosed = true;
-        refuseAll();
-        // It may wait for a request. An interrupt would close the log's file if the thread were reading that.
-        queue.add(new Pending(List.of(), 0, new CompletableFuture<>()));
+        // An interrupt would close the log's file if the thread were reading that.
+        refuse(backlog.close());
     }
 }

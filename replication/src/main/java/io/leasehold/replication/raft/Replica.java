@@ -49,6 +49,7 @@ public final class Replica extends BaseStateMachine {
     private final Snapshots snapshots;
     /// Held while the machine changes.
     private final ReentrantLock lock = new ReentrantLock();
+    private final Object appending = new Object();
     private final Set<Watch> watches = ConcurrentHashMap.newKeySet();
     /// `null` while a snapshot loads, and after the end.
     private volatile @Nullable Machine machine;
@@ -133,7 +134,7 @@ public final class Replica extends BaseStateMachine {
     public void reinitialize() throws IOException {
         try {
             load();
-        } catch (IOException | RuntimeException e) {
+        } catch (IOException | RuntimeException | Error e) {
             fail(e);
             throw e;
         } finally {
@@ -141,9 +142,20 @@ public final class Replica extends BaseStateMachine {
         }
     }
 
-    /// Has Ratis take a piece of a snapshot, once the last snapshot has been loaded. Ratis would otherwise move that one's file away under
-    /// the loader, and then overlook the new one.
-    byte[] receiveSnapshot(RaftServer server, Request.Raft call) throws IOException {
+    /// Has Ratis handle a message from another replica.
+    CompletableFuture<byte[]> receive(RaftServer server, Request.Raft call) throws IOException {
+        if (call.method() == Transport.APPEND) {
+            // An old and a new leader may send at once, and Ratis lets only one thread append.
+            synchronized (appending) {
+                return Transport.receive(server, call);
+            }
+        }
+        return call.method() == Transport.SNAPSHOT ? receiveSnapshot(server, call) : Transport.receive(server, call);
+    }
+
+    /// A piece waits until the last snapshot has been loaded. Ratis would otherwise move that one's file away under the loader, and then
+    /// overlook the new one.
+    private CompletableFuture<byte[]> receiveSnapshot(RaftServer server, Request.Raft call) throws IOException {
         synchronized (snapshots) {
             try {
                 Uninterruptibles.getUninterruptibly(loaded, LOAD_WAIT);

@@ -62,6 +62,8 @@ final class Settings {
         // Otherwise each commit is a further entry, and each append waits a millisecond.
         Log.setLogMetadataEnabled(properties, false);
         Log.Appender.setWaitTimeMin(properties, TimeDuration.ZERO);
+        // The replica orders appends itself, which saves a hand-off between threads.
+        Log.setAppendEntriesComposeEnabled(properties, false);
         // A dead follower must not keep the log from shrinking, and one that lags a little should not need a snapshot.
         Log.setPurgeUptoSnapshotIndex(properties, true);
         Log.setPurgeGap(properties, 1);

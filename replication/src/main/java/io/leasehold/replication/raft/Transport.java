@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.concurrent.CompletableFuture;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
@@ -31,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 /// Carries the messages of Ratis as calls, which are the fabric's SEND and RECV. Thread-safe.
 public final class Transport implements RaftServerRpc {
     private static final int VOTE = 1;
-    private static final int APPEND = 2;
+    static final int APPEND = 2;
     static final int SNAPSHOT = 3;
     private static final int ELECT = 4;
     /// An election waits for the slowest voter if the others disagree.
@@ -81,27 +82,27 @@ public final class Transport implements RaftServerRpc {
     }
 
     /// Has `server` handle a message that has come.
-    static byte[] receive(RaftServer server, Request.Raft call) throws IOException {
-        MessageLite reply = switch (call.method()) {
+    static CompletableFuture<byte[]> receive(RaftServer server, Request.Raft call) throws IOException {
+        CompletableFuture<? extends MessageLite> reply = switch (call.method()) {
             case VOTE -> {
                 RequestVoteRequestProto request = RequestVoteRequestProto.parseFrom(call.message());
-                yield addressee(server, request.getServerRequest()).requestVote(request);
+                yield CompletableFuture.completedFuture(addressee(server, request.getServerRequest()).requestVote(request));
             }
             case APPEND -> {
                 AppendEntriesRequestProto request = AppendEntriesRequestProto.parseFrom(call.message());
-                yield addressee(server, request.getServerRequest()).appendEntries(request);
+                yield addressee(server, request.getServerRequest()).appendEntriesAsync(request);
             }
             case SNAPSHOT -> {
                 InstallSnapshotRequestProto request = InstallSnapshotRequestProto.parseFrom(call.message());
-                yield addressee(server, request.getServerRequest()).installSnapshot(request);
+                yield CompletableFuture.completedFuture(addressee(server, request.getServerRequest()).installSnapshot(request));
             }
             case ELECT -> {
                 StartLeaderElectionRequestProto request = StartLeaderElectionRequestProto.parseFrom(call.message());
-                yield addressee(server, request.getServerRequest()).startLeaderElection(request);
+                yield CompletableFuture.completedFuture(addressee(server, request.getServerRequest()).startLeaderElection(request));
             }
             default -> throw Decoder.unknown("Raft method", call.method());
         };
-        return reply.toByteArray();
+        return reply.thenApply(MessageLite::toByteArray);
     }
 
     /// A node must not answer for an earlier one of its number.

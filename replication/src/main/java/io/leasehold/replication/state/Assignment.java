@@ -105,24 +105,26 @@ final class Assignment {
         List<Integer> active = active();
         Preconditions.checkArgument(replicas >= 1 && replicas <= active.size(), "'%s' needs %s durable nodes, and the cluster has %s", name,
                 replicas, active.size());
-        Preconditions.checkArgument(nodes.isEmpty() || (Set.copyOf(nodes).size() == replicas && nodes.size() == replicas
+        Preconditions.checkArgument(nodes.isEmpty() || (Set.copyOf(nodes).size() == nodes.size() && nodes.size() >= replicas
                 && active.containsAll(nodes)), "'%s' cannot lie on the nodes %s: the durable nodes are %s", name, nodes, active);
     }
 
-    /// Gives out a slot. Unless the nodes are chosen, they are the member that leads the fewest structures and those that follow it, so a
-    /// cluster has one group for each member and number of replicas.
+    /// Gives out a slot. Where there is a choice, its nodes are the candidate that leads the fewest structures and those that follow it, so
+    /// a cluster has about one group for each member and number of replicas.
     ///
+    /// @param candidates empty for all active members
     /// @param load how many structures each group has
-    Place place(int replicas, List<Integer> chosen, Map<Integer, Long> load) {
-        List<Integer> nodes = chosen.isEmpty() ? leastLoaded(replicas, load) : chosen;
+    Place place(int replicas, List<Integer> candidates, Map<Integer, Long> load) {
+        List<Integer> nodes = candidates.size() == replicas ? candidates
+                : leastLoaded(replicas, candidates.isEmpty() ? active() : candidates, load);
         Group group = groups.values().stream().filter(one -> one.replicas() == replicas && one.nodes().equals(nodes)).findFirst()
                 .orElseGet(() -> new Group(++groupsMade, replicas, nodes, nodes, nodes.stream().map(node -> member(node, "")).toList(), 0));
         put(new Group(group.id(), replicas, nodes, group.holders(), group.founders(), group.slots() + 1));
         return new Place(group.id(), group.slots());
     }
 
-    private List<Integer> leastLoaded(int replicas, Map<Integer, Long> load) {
-        List<Integer> ring = new ArrayList<>(active());
+    private List<Integer> leastLoaded(int replicas, List<Integer> candidates, Map<Integer, Long> load) {
+        List<Integer> ring = new ArrayList<>(candidates);
         int first = Collections.min(ring, Comparator.comparingLong(node -> groups.values().stream()
                 .filter(group -> group.nodes().getFirst().equals(node)).mapToLong(group -> load.getOrDefault(group.id(), 0L)).sum()));
         Collections.rotate(ring, -ring.indexOf(first));

@@ -1,5 +1,6 @@
 package io.leasehold.structures.internal.replicated;
 
+import com.google.common.collect.Maps;
 import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.LeaseExpiredException;
@@ -13,8 +14,10 @@ import io.leasehold.structures.internal.replicated.protocol.Response;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.IntFunction;
 import java.util.function.LongSupplier;
@@ -23,6 +26,7 @@ import java.util.function.Supplier;
 /// What a client or a node knows of a durable cluster, and its calls to single nodes. Thread-safe.
 public final class Peers {
     private static final Duration CONNECT_WAIT = Duration.ofMillis(300);
+    private static final Duration DESCRIBE_TIMEOUT = Duration.ofSeconds(2);
 
     private final Seeds seeds;
     private final Links links;
@@ -129,5 +133,12 @@ public final class Peers {
         } catch (LeaseException _) {
             return Optional.empty();
         }
+    }
+
+    /// Asks several nodes at once, as [#describe] does.
+    public Map<Integer, Optional<Answer.Status>> describeAll(List<Integer> nodes) {
+        Map<Integer, CompletableFuture<Optional<Answer.Status>>> asked = Maps.toMap(nodes,
+                node -> CompletableFuture.supplyAsync(() -> describe(node, DESCRIBE_TIMEOUT), Thread::startVirtualThread));
+        return Map.copyOf(Maps.transformValues(asked, CompletableFuture::join));
     }
 }

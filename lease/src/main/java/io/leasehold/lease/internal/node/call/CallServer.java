@@ -17,8 +17,8 @@ import java.util.concurrent.locks.ReentrantLock;
 /// Serves one call connection on a virtual thread. Each session has its own, so sessions run in parallel, and a slow or faulty one
 /// delays only itself. Thread-safe.
 ///
-/// Over TCP the connection has a thread of its own that reads the socket. That thread serves what it has read if the virtual thread is
-/// idle, because waking another thread takes as long as the whole call.
+/// Over TCP and shared memory the connection has a thread of its own that reads it. That thread serves what it has read if the virtual
+/// thread is idle, because waking another thread takes as long as the whole call.
 final class CallServer implements Executor {
     private static final System.Logger LOG = System.getLogger(CallServer.class.getName());
 
@@ -79,7 +79,8 @@ final class CallServer implements Executor {
     }
 
     private void onCompletion(CallDispatcher dispatcher) {
-        boolean hasTurn = connection.queuePair().link().orElse(null) == Link.TCP && !turn.isHeldByCurrentThread() && turn.tryLock();
+        boolean hasReader = connection.queuePair().link().orElse(Link.LOCAL) != Link.LOCAL;
+        boolean hasTurn = hasReader && !turn.isHeldByCurrentThread() && turn.tryLock();
         if (hasTurn) {
             advanceAndUnlock(dispatcher);
         }

@@ -42,7 +42,7 @@ public sealed interface Operation {
 
     /// Creates a structure unless its name exists.
     ///
-    /// @param nodes those that are to hold it; empty to let the catalogue choose
+    /// @param nodes those that are to hold it, or more for the catalogue to choose from; empty for all
     record Create(Spec spec, int replicas, List<Integer> nodes, int partitions) implements OnCatalogue {
     }
 
