@@ -139,6 +139,7 @@ final class Keeper {
     private void lead(int group, Catalogue catalogue, Layout layout, @Nullable Layout current) {
         Proposer proposer = groups.proposer(group);
         List<Layout.Member> voters = voters(group, layout);
+        groups.abandonIfStuck(group, voters);
         if (proposer == null || !proposer.isLeader() || !groups.isIdle(group) || voters.isEmpty()) {
             return;
         }

@@ -29,6 +29,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -206,6 +207,34 @@ final class FailoverTest {
         assertThat(wide).hasSize(entries.size());
         Await.until(LONG, "each node leads a group of three", () -> client.members().list().stream().allMatch(member -> member.replicas()
                 .stream().anyMatch(replica -> replica.group() > 0 && replica.voters().size() == 3 && replica.leader() == member.node())));
+    }
+
+    @Tag("long")
+    @Test
+    void aNewMemberThatDiesBeforeItHasCaughtUpCanBeRemoved_whileWritesGoOn() {
+        var counter = client.counter("busy").timeout(LONG).replicasOn(0, 1, 2).open();
+        client.members().add(3, cluster.reserve());
+        cluster.start(3);
+        TestCluster.awaitInSync(client, 0, 0, 1, 2, 3);
+        cluster.stop(3);
+        AtomicBoolean isOver = new AtomicBoolean();
+        CompletableFuture<Void> writer = CompletableFuture.runAsync(() -> {
+            while (!isOver.get()) {
+                counter.incrementAndGet();
+            }
+        }, Thread::startVirtualThread);
+        try {
+            // The group is to have node 3 in place of node 2, and its leader waits for that to catch up.
+            client.members().remove(2);
+            long before = counter.get();
+            Await.until(LONG, "the leader has had time to begin", () -> counter.get() > before + 500);
+            client.members().remove(3);
+            Await.until(LONG, "both have left", () -> client.members().list().size() == 2);
+        } finally {
+            isOver.set(true);
+        }
+        assertThat(writer).succeedsWithin(LONG);
+        TestCluster.awaitInSync(client, GROUP, 0, 1);
     }
 
     @Tag("long")

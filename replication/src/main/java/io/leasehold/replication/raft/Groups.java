@@ -1,6 +1,7 @@
 package io.leasehold.replication.raft;
 
 import com.google.common.base.Throwables;
+import com.google.common.collect.Sets;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.replication.disk.DataDirectory;
 import io.leasehold.replication.disk.GroupFiles;
@@ -54,6 +55,8 @@ public final class Groups implements AutoCloseable {
     private static final long ADMIN_TIMEOUT_MILLIS = 2_000;
     /// A follower gets the leadership only if it lacks fewer entries, since the group takes no writes until it has them.
     private static final long HANDOVER_LAG_MAX = 64;
+    /// A reconfiguration starts its senders on another thread, so they are missing for a moment.
+    private static final int HOPELESS_ROUNDS_MAX = 20;
 
     private final DataDirectory data;
     private final Surroundings node;
@@ -62,6 +65,10 @@ public final class Groups implements AutoCloseable {
     private final AtomicLong calls = new AtomicLong();
     private final Map<Integer, Running> running = new ConcurrentHashMap<>();
     private final Map<Integer, Future<?>> chores = new HashMap<>();
+    /// The members that the last reconfiguration of each group aims at.
+    private final Map<Integer, Set<RaftPeerId>> admitting = new HashMap<>();
+    /// For how many rounds that has been without hope.
+    private final Map<Integer, Integer> hopelessRounds = new HashMap<>();
 
     private record Running(RaftServer.Division division, Proposer proposer) {
     }
@@ -216,8 +223,31 @@ public final class Groups implements AutoCloseable {
         if (consistsOf(group, next)) {
             handOver(group, wanted.stream().map(Layout.Member::node).toList());
         } else {
+            admitting.put(group, Names.peers(next).stream().map(RaftPeer::getId).collect(Collectors.toSet()));
             begin(group, () -> server.setConfiguration(
                     new SetConfigurationRequest(client, server.getId(), Names.group(group), calls.incrementAndGet(), Names.peers(next))));
+        }
+    }
+
+    /// Steps down if a reconfiguration of the group cannot end, so that the next leader begins it anew. Ratis gives up on a new member only
+    /// while the group takes no writes. It also does not restart its sender to such a member, which fails if a log file goes under it.
+    public void abandonIfStuck(int group, List<Layout.Member> wanted) {
+        Running one = running.get(group);
+        Future<?> chore = chores.get(group);
+        if (one == null || chore == null || chore.isDone() || !one.proposer.isLeader()) {
+            admitting.remove(group);
+            hopelessRounds.remove(group);
+            return;
+        }
+        Set<RaftPeerId> promising = one.division.getInfo().getRoleInfoProto().getLeaderInfo().getFollowerInfoList().stream()
+                .map(follower -> RaftPeerId.valueOf(follower.getId().getId()))
+                .filter(id -> Names.peers(wanted).stream().anyMatch(peer -> peer.getId().equals(id))).collect(Collectors.toSet());
+        if (promising.containsAll(Sets.difference(admitting.getOrDefault(group, Set.of()), members(one)))) {
+            hopelessRounds.remove(group);
+        } else if (hopelessRounds.merge(group, 1, Integer::sum) == HOPELESS_ROUNDS_MAX) {
+            admitting.remove(group);
+            begin(group, () -> server.transferLeadership(new TransferLeadershipRequest(client, server.getId(), Names.group(group),
+                    calls.incrementAndGet(), null, ADMIN_TIMEOUT_MILLIS)));
         }
     }
 
