@@ -4,6 +4,7 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 module io.leasehold.rdma {
     requires java.logging;
+    requires java.naming; // the subjects of certificates
     requires jdk.net; // options of TCP connections
     requires spymemcached; // an automatic module, named after its jar
     requires static disni; // likewise; there when a program written for it is

@@ -1,5 +1,7 @@
 package io.leasehold.rdma;
 
+import java.util.Optional;
+
 /// A peer that wants to connect, as seen by a [ConnectionHandler]. It must be answered once, by any thread, within the peer's
 /// time-out; a request that is not answered is rejected when that has passed.
 public interface ConnectionRequest {
@@ -8,6 +10,11 @@ public interface ConnectionRequest {
 
     /// The peer's private data.
     byte[] privateData();
+
+    /// Who the peer has proved to be. It is empty if the device does not [authenticate][Tls#authenticates], and on the local link.
+    default Optional<String> principal() {
+        return Optional.empty();
+    }
 
     /// Connects `queuePair` (RESET or INIT; receives may have been posted in INIT) to the peer and takes it to RTS.
     ///

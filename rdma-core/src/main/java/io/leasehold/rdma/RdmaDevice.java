@@ -13,6 +13,11 @@ public interface RdmaDevice extends AutoCloseable {
     /// @throws RdmaException with [RdmaError#UNSUPPORTED] if there is no such provider, naming those there are; or as
     ///         [RdmaProvider#open] says
     static RdmaDevice open(DeviceOptions options) {
+        return open(options, Tls.NONE);
+    }
+
+    /// As [#open(DeviceOptions)], for a device that secures all its TCP connections.
+    static RdmaDevice open(DeviceOptions options, Tls tls) {
         var providers = ServiceLoader.load(RdmaProvider.class, RdmaDevice.class.getClassLoader()).stream()
                 .map(ServiceLoader.Provider::get).collect(Collectors.toMap(RdmaProvider::name, provider -> provider));
         RdmaProvider provider = providers.get(options.provider());
@@ -20,7 +25,7 @@ public interface RdmaDevice extends AutoCloseable {
             throw new RdmaException(RdmaError.UNSUPPORTED,
                     "no provider '" + options.provider() + "'; there is " + providers.keySet());
         }
-        return provider.open(options);
+        return provider.open(options, tls);
     }
 
     /// What the device is and how much it has.

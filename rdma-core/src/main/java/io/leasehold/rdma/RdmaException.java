@@ -1,5 +1,7 @@
 package io.leasehold.rdma;
 
+import javax.net.ssl.SSLException;
+
 /// Thrown when a control-path call of the verbs layer fails; the data path answers by [PostStatus] and [WorkCompletionStatus].
 ///
 /// The call that threw it had no effect, unless its Javadoc says otherwise.
@@ -23,5 +25,10 @@ public final class RdmaException extends RuntimeException {
     /// Why the call failed.
     public RdmaError error() {
         return error;
+    }
+
+    /// Whether the two ends of a connection did not accept each other's certificate or token, so that trying again is in vain.
+    public boolean isAuthenticationFailure() {
+        return error == RdmaError.REJECTED && getCause() instanceof SSLException;
     }
 }

@@ -11,6 +11,7 @@ import io.leasehold.rdma.QueuePair;
 import io.leasehold.rdma.QueuePairAddress;
 import io.leasehold.rdma.RdmaDevice;
 import io.leasehold.rdma.ResourceCounts;
+import java.util.Optional;
 import java.util.function.Consumer;
 
 /// A device that forwards calls to another one, so that a test's wrapper overrides only what it changes. Thread-safe.
@@ -84,6 +85,11 @@ public abstract class ForwardingDevice implements RdmaDevice {
         @Override
         public byte[] privateData() {
             return request.privateData();
+        }
+
+        @Override
+        public Optional<String> principal() {
+            return request.principal();
         }
 
         @Override

@@ -18,6 +18,7 @@ import io.leasehold.rdma.RdmaDevice;
 import io.leasehold.rdma.RdmaError;
 import io.leasehold.rdma.RdmaException;
 import io.leasehold.rdma.ResourceCounts;
+import io.leasehold.rdma.Tls;
 import io.leasehold.rdma.internal.AsyncEvents;
 import io.leasehold.rdma.internal.DeviceThreads;
 import io.leasehold.rdma.internal.NicClock;
@@ -54,6 +55,7 @@ final class SoftDevice implements RdmaDevice {
     private static final System.Logger LOG = System.getLogger(SoftDevice.class.getName());
 
     private final DeviceOptions options;
+    private final Tls tls;
     private final DeviceAttributes attributes;
     private final long id;
     private final KeyTable keys;
@@ -85,8 +87,9 @@ final class SoftDevice implements RdmaDevice {
     private final Condition removed = making.newCondition();
     private volatile boolean closed;
 
-    private SoftDevice(DeviceOptions options) {
+    private SoftDevice(DeviceOptions options, Tls tls) {
         this.options = options;
+        this.tls = tls;
         // Linking the native functions takes about 100 ms, in which the caller can set up its session. If there is no other link, a
         // failure has to be reported here.
         ringDirectory = options.links().contains(Link.SHARED_MEMORY) && options.links().size() > 1
@@ -109,10 +112,14 @@ final class SoftDevice implements RdmaDevice {
     }
 
     /// Opens a device and makes it known to the others of this JVM.
-    static SoftDevice open(DeviceOptions options) {
-        var device = new SoftDevice(options);
+    static SoftDevice open(DeviceOptions options, Tls tls) {
+        var device = new SoftDevice(options, tls);
         LocalFabric.add(device);
         return device;
+    }
+
+    Tls tls() {
+        return tls;
     }
 
     /// The directory of the shared-memory link, or `null` if that link is not wanted or not to be had.
@@ -508,7 +515,7 @@ final class SoftDevice implements RdmaDevice {
             return this;
         }
         SoftDevice near = options.links().contains(Link.LOCAL) ? LocalFabric.find(remote.device()) : null;
-        return near != null && near.options.links().contains(Link.LOCAL) ? near : null;
+        return near != null && near.options.links().contains(Link.LOCAL) && near.tls == tls ? near : null;
     }
 
     /// Links a queue pair that went to RTR the raw way, now or as soon as the peer does the same.

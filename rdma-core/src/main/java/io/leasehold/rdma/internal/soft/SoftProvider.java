@@ -3,6 +3,7 @@ package io.leasehold.rdma.internal.soft;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.RdmaDevice;
 import io.leasehold.rdma.RdmaProvider;
+import io.leasehold.rdma.Tls;
 
 /// The software fabric: protected remote memory without RDMA hardware.
 public final class SoftProvider implements RdmaProvider {
@@ -20,6 +21,11 @@ public final class SoftProvider implements RdmaProvider {
 
     @Override
     public RdmaDevice open(DeviceOptions options) {
-        return SoftDevice.open(options);
+        return open(options, Tls.NONE);
+    }
+
+    @Override
+    public RdmaDevice open(DeviceOptions options, Tls tls) {
+        return SoftDevice.open(options, tls);
     }
 }

@@ -5,6 +5,8 @@ import io.leasehold.rdma.QueuePairAddress;
 import io.leasehold.rdma.RdmaError;
 import io.leasehold.rdma.RdmaException;
 import io.leasehold.rdma.internal.NicClock;
+import io.leasehold.rdma.internal.tls.Handshake;
+import io.leasehold.rdma.internal.tls.TlsChannel;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketTimeoutException;
@@ -14,6 +16,8 @@ import java.nio.channels.ClosedChannelException;
 import java.nio.channels.SocketChannel;
 import java.nio.channels.UnresolvedAddressException;
 import java.time.Duration;
+import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLHandshakeException;
 import org.jspecify.annotations.Nullable;
 
 /// Opens a TCP connection for one queue pair, and gives up when told or in time.
@@ -108,6 +112,11 @@ final class TcpDialler implements PendingConnection {
         opening.setOption(StandardSocketOptions.TCP_NODELAY, true);
         phase = "connect";
         opening.socket().connect(new InetSocketAddress(remote.host(), remote.port()), millisUntil(deadline));
+        if (device().tls().isEnabled()) {
+            phase = "TLS";
+            opening = new TlsChannel(opening, Handshake.dial(device().tls(), opening.socket(), remote.host(), remote.port(), deadline));
+            channel = opening;
+        }
         phase = "hello";
         opening.write(ByteBuffer.wrap(hello.encode()));
         phase = "await the answer";
@@ -125,6 +134,9 @@ final class TcpDialler implements PendingConnection {
             dropRings();
         }
         RdmaError refusal = answer.refusal();
+        if (refusal != null && answer.reason().equals(Handshake.TLS_REQUIRED)) {
+            throw new SSLHandshakeException(answer.reason());
+        }
         if (refusal != null) {
             throw new RdmaException(refusal, describe(answer.reason()));
         }
@@ -163,6 +175,7 @@ final class TcpDialler implements PendingConnection {
         RdmaError error = switch (e) {
             case Exception _ when cancelled != null -> RdmaError.CLOSED;
             case ProtocolViolation _ -> RdmaError.PROTOCOL;
+            case SSLException _ -> RdmaError.REJECTED;
             case SocketTimeoutException _ -> RdmaError.TIMEOUT;
             default -> RdmaError.UNREACHABLE;
         };

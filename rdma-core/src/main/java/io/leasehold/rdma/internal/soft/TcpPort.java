@@ -3,6 +3,8 @@ package io.leasehold.rdma.internal.soft;
 import io.leasehold.rdma.RdmaError;
 import io.leasehold.rdma.RdmaException;
 import io.leasehold.rdma.internal.NicClock;
+import io.leasehold.rdma.internal.tls.Handshake;
+import io.leasehold.rdma.internal.tls.TlsChannel;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.StandardSocketOptions;
@@ -135,19 +137,32 @@ final class TcpPort {
         }
     }
 
-    private void greet(SocketChannel channel, Runnable release) {
+    private SocketChannel secured(SocketChannel plain, long deadlineNanos) throws IOException {
+        try {
+            return device.tls().isEnabled() ? new TlsChannel(plain, Handshake.accept(device.tls(), plain.socket(), deadlineNanos)) : plain;
+        } catch (Handshake.PlainPeerException e) {
+            refuse(plain, RdmaError.REJECTED, Handshake.TLS_REQUIRED);
+            Handshake.linger(plain.socket(), deadlineNanos);
+            throw e;
+        }
+    }
+
+    private void greet(SocketChannel plain, Runnable release) {
         boolean handedOver = false;
+        SocketChannel channel = plain;
         var connection = new PeerConnection(channel, null);
         try {
             channel.setOption(StandardSocketOptions.TCP_NODELAY, true);
-            Hello hello = Hello.read(channel, NicClock.deadline(HELLO_PATIENCE));
+            long deadlineNanos = NicClock.deadline(HELLO_PATIENCE);
+            channel = secured(plain, deadlineNanos);
+            Hello hello = Hello.read(channel, deadlineNanos);
             long patienceNanos = Math.clamp(hello.patienceMillis(), 1, PATIENCE_MAX_MILLIS) * 1_000_000L;
             if (hello.targetDevice() != 0 && hello.targetDevice() != device.id()) {
                 refuse(channel, RdmaError.UNREACHABLE, "another device listens here now");
                 return;
             }
             connection = agree(channel, hello);
-            heard(channel);
+            heard(plain);
             if ((hello.links() & device.dialledLinks() & connection.link()) == 0) {
                 refuse(channel, RdmaError.UNREACHABLE, "the peers have no link in common, or shared memory alone on two hosts");
             } else if (hello.kind() == Hello.ATTACH) {
@@ -162,7 +177,7 @@ final class TcpPort {
         } catch (IOException | RuntimeException e) {
             LOG.log(System.Logger.Level.DEBUG, "dropping a connection that did not say hello: {0}", e.toString());
         } finally {
-            heard(channel);
+            heard(plain);
             if (!handedOver) {
                 release.run();
                 closeQuietly(connection);

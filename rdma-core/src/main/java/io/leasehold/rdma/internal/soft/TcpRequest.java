@@ -5,8 +5,10 @@ import io.leasehold.rdma.QueuePair;
 import io.leasehold.rdma.QueuePairAddress;
 import io.leasehold.rdma.RdmaError;
 import io.leasehold.rdma.RdmaException;
+import io.leasehold.rdma.internal.tls.TlsChannel;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.Optional;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
@@ -49,6 +51,11 @@ final class TcpRequest implements ConnectionRequest, PendingConnection {
     @Override
     public byte[] privateData() {
         return hello.privateData().clone();
+    }
+
+    @Override
+    public Optional<String> principal() {
+        return connection.channel() instanceof TlsChannel tls ? tls.socket().principal() : Optional.empty();
     }
 
     @Override

@@ -5,6 +5,7 @@ import io.leasehold.rdma.QueuePairState;
 import io.leasehold.rdma.WorkCompletion;
 import io.leasehold.rdma.Yielding;
 import io.leasehold.rdma.internal.NicClock;
+import io.leasehold.rdma.internal.tls.TlsChannel;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
@@ -118,7 +119,7 @@ final class TcpWire implements RemoteWire {
         channel.configureBlocking(false);
         selector = Selector.open();
         try {
-            key = channel.register(selector, SelectionKey.OP_READ);
+            key = TlsChannel.plainOf(channel).register(selector, SelectionKey.OP_READ);
         } catch (IOException e) {
             selector.close();
             throw e;
@@ -393,7 +394,7 @@ final class TcpWire implements RemoteWire {
         }
         showInterest(writesWanted);
         asleep = true;
-        if (life.isIdle() && held.isEmpty()) {
+        if (life.isIdle() && held.isEmpty() && !TlsChannel.hasBufferedInput(channel)) {
             selector.select(selected -> { }, tickMillis());
         }
         asleep = false;
@@ -577,7 +578,7 @@ final class TcpWire implements RemoteWire {
                     shut = flushLast();
                 }
                 sink.clear();
-                if (channel.read(sink) < 0) {
+                if (TlsChannel.plainOf(channel).read(sink) < 0) {
                     return;
                 }
                 showInterest(!shut);

@@ -6,7 +6,9 @@ import io.leasehold.rdma.Listener;
 import io.leasehold.rdma.QueuePairAddress;
 import io.leasehold.rdma.RdmaError;
 import io.leasehold.rdma.RdmaException;
+import io.leasehold.rdma.Tls;
 import io.leasehold.rdma.internal.NicClock;
+import io.leasehold.rdma.internal.tls.Handshake;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -16,6 +18,8 @@ import java.net.SocketTimeoutException;
 import java.time.Duration;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicReference;
+import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLHandshakeException;
 import org.jspecify.annotations.Nullable;
 
 /// Joins the queue pairs of a device to those of others: a TCP port, whose connections are [Exchange]s.
@@ -40,17 +44,19 @@ final class Connections {
     private final VerbsDevice device;
     private final String host;
     private final long deviceId;
+    private final Doorway doorway;
     private final int wantedPort;
     private final AtomicReference<@Nullable ActiveListener> listener = new AtomicReference<>();
     private final Semaphore pending = new Semaphore(PENDING_MAX);
     private @Nullable ServerSocket server;
     private boolean closed;
 
-    Connections(VerbsDevice device, String host, int port, long deviceId) {
+    Connections(VerbsDevice device, String host, int port, long deviceId, Tls tls) {
         this.device = device;
         this.host = host;
         wantedPort = port;
         this.deviceId = deviceId;
+        doorway = Doorway.open(deviceId, tls, this::endpoint);
     }
 
     /// Where this device can be reached. Opens the port when it is first asked for.
@@ -137,8 +143,9 @@ final class Connections {
     private void serve(Socket socket) {
         boolean kept = false;
         try {
-            var exchange = new Exchange(socket);
-            Exchange.Frame frame = exchange.receive(NicClock.deadline(OPENING));
+            long deadline = NicClock.deadline(OPENING);
+            Exchange exchange = doorway.accept(socket, deadline);
+            Exchange.Frame frame = exchange.receive(deadline);
             long wanted = frame.body().readLong();
             if (wanted != 0 && wanted != deviceId) {
                 exchange.send(Exchange.REJECT, "the device that listened here before is gone; look its address up again");
@@ -269,7 +276,7 @@ final class Connections {
         String phase = "reaching it";
         boolean up = false;
         try {
-            Exchange exchange = Exchange.dial(dial.socket, remote.host(), remote.port(), deadline);
+            Exchange exchange = doorway.dial(dial.socket, remote, deadline);
             phase = "waiting for its answer";
             PeerInfo own = queuePair.infoOfWhoAsks();
             exchange.send(Exchange.REQUEST, body -> {
@@ -331,13 +338,20 @@ final class Connections {
         if (failure instanceof SocketTimeoutException) {
             return RdmaError.TIMEOUT;
         }
+        if (failure instanceof SSLException) {
+            return RdmaError.REJECTED;
+        }
         return failure instanceof ExchangeException ? RdmaError.PROTOCOL
                 : phase.equals("reaching it") ? RdmaError.UNREACHABLE : RdmaError.REJECTED;
     }
 
     private static Exchange.Frame expect(Exchange.Frame frame, int type, EndpointAddress remote) throws IOException {
         if (frame.type() == Exchange.REJECT) {
-            throw new RdmaException(RdmaError.REJECTED, "it says: " + frame.body().readUTF());
+            String reason = frame.body().readUTF();
+            if (reason.equals(Handshake.TLS_REQUIRED)) {
+                throw new SSLHandshakeException(reason);
+            }
+            throw new RdmaException(RdmaError.REJECTED, "it says: " + reason);
         }
         if (frame.type() != type) {
             throw new ExchangeException("a frame of type " + frame.type() + " where " + type + " was due");
@@ -357,7 +371,7 @@ final class Connections {
         }
         long deadline = NicClock.deadline(timeout);
         try (Socket socket = new Socket()) {
-            Exchange exchange = Exchange.dial(socket, remote.host(), remote.port(), deadline);
+            Exchange exchange = doorway.dial(socket, remote, deadline);
             exchange.send(Exchange.ASK, body -> {
                 body.writeLong(remote.device());
                 body.writeInt(address.number());
@@ -406,7 +420,7 @@ final class Connections {
             boolean met = false;
             Socket socket = new Socket();
             try {
-                Exchange exchange = Exchange.dial(socket, remote.host(), remote.port(), deadline);
+                Exchange exchange = doorway.dial(socket, remote, deadline);
                 exchange.send(Exchange.JOIN, body -> {
                     body.writeLong(remote.device());
                     body.writeInt(peer.number());
@@ -449,6 +463,7 @@ final class Connections {
     /// Stops listening for good.
     void close() {
         listener.set(null);
+        doorway.close();
         ServerSocket closing;
         synchronized (this) {
             closed = true;

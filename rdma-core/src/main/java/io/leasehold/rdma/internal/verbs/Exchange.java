@@ -1,15 +1,16 @@
 package io.leasehold.rdma.internal.verbs;
 
 import io.leasehold.rdma.internal.NicClock;
+import io.leasehold.rdma.internal.tls.TlsSocket;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
+import java.util.Optional;
 import jdk.net.ExtendedSocketOptions;
 
 /// One TCP connection beside a connection of queue pairs: it carries what they must know of each other, and then lives as long as
@@ -65,10 +66,9 @@ final class Exchange implements AutoCloseable {
         out = new DataOutputStream(socket.getOutputStream());
     }
 
-    /// Connects `socket`, which who gives up may close.
-    static Exchange dial(Socket socket, String host, int port, long deadlineNanos) throws IOException {
-        socket.connect(new InetSocketAddress(host, port), Math.max(1, NicClock.millisUntil(deadlineNanos)));
-        return new Exchange(socket);
+    /// Who the peer has proved to be.
+    Optional<String> principal() {
+        return socket instanceof TlsSocket tls ? tls.principal() : Optional.empty();
     }
 
     /// What a frame says.
@@ -148,7 +148,7 @@ final class Exchange implements AutoCloseable {
         return number;
     }
 
-    private byte[] readFully(int length, long deadlineNanos) throws IOException {
+    byte[] readFully(int length, long deadlineNanos) throws IOException {
         byte[] bytes = new byte[length];
         for (int at = 0; at < length;) {
             int left = deadlineNanos == Long.MAX_VALUE ? 0 : NicClock.millisUntil(deadlineNanos);

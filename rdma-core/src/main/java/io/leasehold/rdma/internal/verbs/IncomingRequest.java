@@ -9,6 +9,7 @@ import io.leasehold.rdma.internal.NicClock;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 
@@ -54,6 +55,11 @@ final class IncomingRequest implements ConnectionRequest, PendingConnection {
     @Override
     public byte[] privateData() {
         return privateData.clone();
+    }
+
+    @Override
+    public Optional<String> principal() {
+        return exchange.principal();
     }
 
     @Override

@@ -14,6 +14,7 @@ import io.leasehold.rdma.RdmaDevice;
 import io.leasehold.rdma.RdmaError;
 import io.leasehold.rdma.RdmaException;
 import io.leasehold.rdma.ResourceCounts;
+import io.leasehold.rdma.Tls;
 import io.leasehold.rdma.WorkCompletion;
 import io.leasehold.rdma.internal.AsyncEvents;
 import io.leasehold.rdma.internal.DeviceThreads;
@@ -62,7 +63,7 @@ public final class VerbsDevice implements RdmaDevice {
     private final ReentrantLock making = new ReentrantLock();
     private volatile boolean closed;
 
-    private VerbsDevice(VerbsLibrary library, OpenedContext opened, DeviceOptions options) {
+    private VerbsDevice(VerbsLibrary library, OpenedContext opened, DeviceOptions options, Tls tls) {
         this.library = library;
         this.opened = opened;
         limits = opened.attributes();
@@ -70,7 +71,7 @@ public final class VerbsDevice implements RdmaDevice {
         operations = opened.operations();
         queuePairs = new Slots<>(Math.min(limits.maxQueuePairs(), 1 << RequestTag.SLOT_BITS));
         completionQueues = new Slots<>(limits.maxCompletionQueues());
-        connections = new Connections(this, options.host(), options.port(), random.nextLong() | 1);
+        connections = new Connections(this, options.host(), options.port(), random.nextLong() | 1, tls);
         channel = library.createCompChannel(opened.context());
         try {
             eventLoop = new EventLoop(this, opened.context(), channel);
@@ -82,10 +83,14 @@ public final class VerbsDevice implements RdmaDevice {
 
     /// Opens the device that `options` name.
     static VerbsDevice open(VerbsLibrary library, DeviceOptions options) {
+        return open(library, options, Tls.NONE);
+    }
+
+    static VerbsDevice open(VerbsLibrary library, DeviceOptions options, Tls tls) {
         OpenedContext opened = OpenedContext.open(library, options);
         VerbsDevice device;
         try {
-            device = new VerbsDevice(library, opened, options);
+            device = new VerbsDevice(library, opened, options, tls);
         } catch (NativeFailure e) {
             library.closeDevice(opened.context());
             throw e.toRdmaException("opening RDMA device " + opened.attributes().name());

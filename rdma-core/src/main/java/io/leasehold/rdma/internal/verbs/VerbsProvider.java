@@ -3,6 +3,7 @@ package io.leasehold.rdma.internal.verbs;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.RdmaDevice;
 import io.leasehold.rdma.RdmaProvider;
+import io.leasehold.rdma.Tls;
 
 /// Real RDMA, through the libibverbs that is installed.
 public final class VerbsProvider implements RdmaProvider {
@@ -21,5 +22,10 @@ public final class VerbsProvider implements RdmaProvider {
     @Override
     public RdmaDevice open(DeviceOptions options) {
         return VerbsDevice.open(SystemVerbsLibrary.load(), options);
+    }
+
+    @Override
+    public RdmaDevice open(DeviceOptions options, Tls tls) {
+        return VerbsDevice.open(SystemVerbsLibrary.load(), options, tls);
     }
 }
