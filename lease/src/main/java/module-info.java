@@ -13,6 +13,7 @@ module io.leasehold.lease {
     exports io.leasehold.lease.call;
 
     uses io.leasehold.lease.DurableNode.Factory;
+    uses io.leasehold.lease.NodeMonitor.Factory;
     uses io.leasehold.lease.call.CallProvider;
 
     provides io.leasehold.lease.call.CallProvider with io.leasehold.lease.internal.node.call.WordWatcher;

@@ -11,6 +11,9 @@ public interface AccessPolicy {
     /// Every principal may do everything.
     AccessPolicy ALLOW_ALL = (_, _, _) -> true;
 
+    /// The principal under which the members of a durable cluster reach each other, and a node's monitor reads the names.
+    String NODE_PRINCIPAL = "leasehold-node";
+
     /// What kind of memory is asked for.
     enum Kind {
         /// Memory that belongs to the session which asks.
@@ -38,4 +41,15 @@ public interface AccessPolicy {
     /// does on the named memory `catalogue/KIND/NAME`, in which a cluster keeps a name. [AccessRight#READ] alone is enough to open and
     /// read a structure.
     boolean allows(String principal, Target target, Set<AccessRight> rights);
+
+    /// Whether a principal that may write `target` may also destroy it. The node does not ask when a client frees named memory that its
+    /// principal has created, or a heap that its session has created and that is still empty.
+    default boolean allowsDestroying(String principal, Target target) {
+        return true;
+    }
+
+    /// How much a principal may hold at the node. The node keeps the result while the principal holds anything.
+    default Quota quota(String principal) {
+        return Quota.UNLIMITED;
+    }
 }

@@ -16,9 +16,15 @@ public interface DurableNode extends AutoCloseable {
     /// @throws IllegalArgumentException if `members` has no address for this node, or the options allow unprotected access
     /// @throws IllegalStateException if the module is missing
     static DurableNode start(NodeOptions options, Path data, List<String> members) {
+        return start(options, NodeSettings.DEFAULTS, data, members);
+    }
+
+    /// As [#start(NodeOptions, Path, List)], with TLS or an advertised address. If the members authenticate, each must prove to be
+    /// [AccessPolicy#NODE_PRINCIPAL], by the common name of its certificate.
+    static DurableNode start(NodeOptions options, NodeSettings settings, Path data, List<String> members) {
         return ServiceLoader.load(Factory.class, DurableNode.class.getClassLoader()).findFirst()
                 .orElseThrow(() -> new IllegalStateException("a durable node needs io.leasehold:leasehold-replication on the class path"))
-                .start(options, data, List.copyOf(members));
+                .start(options, settings, data, List.copyOf(members));
     }
 
     /// The node that clients connect to. It closes with this.
@@ -35,6 +41,6 @@ public interface DurableNode extends AutoCloseable {
     /// What the module `leasehold-replication` provides to [ServiceLoader].
     interface Factory {
         /// See [DurableNode#start].
-        DurableNode start(NodeOptions options, Path data, List<String> members);
+        DurableNode start(NodeOptions options, NodeSettings settings, Path data, List<String> members);
     }
 }

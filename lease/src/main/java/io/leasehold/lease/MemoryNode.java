@@ -37,36 +37,44 @@ public final class MemoryNode implements AutoCloseable {
     private final NodeFabric fabric;
     private final NodeControl control;
     private final EndpointAddress address;
+    private final EndpointAddress advertised;
     private final AtomicBoolean closed = new AtomicBoolean();
 
-    private MemoryNode(NodeOptions options, NodeFabric fabric, NodeControl control) {
+    private MemoryNode(NodeOptions options, NodeSettings settings, NodeFabric fabric, NodeControl control) {
         this.options = options;
         this.fabric = fabric;
         this.control = control;
         address = fabric.listener().address();
+        advertised = settings.advertised(address);
     }
 
     /// Starts a node with a device of its own.
     ///
     /// @throws io.leasehold.rdma.RdmaException if the device cannot be opened, or has less than the options ask for
     public static MemoryNode start(NodeOptions options) {
-        return start(RdmaDevice.open(options.device()), true, options, null);
+        return start(options, NodeSettings.DEFAULTS);
+    }
+
+    /// As [#start(NodeOptions)], with TLS or an advertised address.
+    public static MemoryNode start(NodeOptions options, NodeSettings settings) {
+        return start(RdmaDevice.open(options.device(), settings.tls()), true, options, settings, null);
     }
 
     /// Starts a node on a device that the caller owns, and closes after the node.
     ///
     /// @throws io.leasehold.rdma.RdmaException if the device has less than the options ask for, or listens already
     public static MemoryNode start(RdmaDevice device, NodeOptions options) {
-        return start(device, false, options, null);
+        return start(device, false, options, NodeSettings.DEFAULTS, null);
     }
 
     /// Starts the node of a [DurableNode], which tells its clients that `replication` serves replicated structures. Programs use
     /// [DurableNode#start].
-    public static MemoryNode startDurable(NodeOptions options, CallProvider replication) {
-        return start(RdmaDevice.open(options.device()), true, options, replication);
+    public static MemoryNode startDurable(NodeOptions options, NodeSettings settings, CallProvider replication) {
+        return start(RdmaDevice.open(options.device(), settings.tls()), true, options, settings, replication);
     }
 
-    private static MemoryNode start(RdmaDevice device, boolean owned, NodeOptions options, @Nullable CallProvider replication) {
+    private static MemoryNode start(RdmaDevice device, boolean owned, NodeOptions options, NodeSettings settings,
+            @Nullable CallProvider replication) {
         // The device may bring the first client before the rest of the node is made.
         CompletableFuture<NodeControl> ready = new CompletableFuture<>();
         NodeFabric.Limits limits = new NodeFabric.Limits(LeaseRegister.ROUND_MAX, ControlConnection.COMPLETIONS_MAX);
@@ -76,7 +84,7 @@ public final class MemoryNode implements AutoCloseable {
             NodeControl control = new NodeControl(options, newEpoch(secret), new SplittableRandom(secret.nextLong()), fabric, replication);
             control.start();
             ready.complete(control);
-            return new MemoryNode(options, fabric, control);
+            return new MemoryNode(options, settings, fabric, control);
         } catch (RuntimeException | Error e) {
             ready.completeExceptionally(e);
             fabric.close();
@@ -111,6 +119,11 @@ public final class MemoryNode implements AutoCloseable {
         return address;
     }
 
+    /// The address that the node [advertises][NodeSettings.Builder#advertise], or else [#address].
+    public EndpointAddress advertisedAddress() {
+        return advertised;
+    }
+
     /// What the leases of this node rest on.
     public LeaseBacking backing() {
         return fabric.backing().kind();
@@ -125,7 +138,7 @@ public final class MemoryNode implements AutoCloseable {
     /// @throws io.leasehold.rdma.RendezvousException if the board cannot be reached now
     /// @throws IllegalArgumentException if another node lives that has the number
     public Membership join(Rendezvous board, Duration period) {
-        return Membership.start(board, new Registration(number(), address, epoch(), memoryBytes(), period, 0));
+        return Membership.start(board, new Registration(number(), advertised, epoch(), memoryBytes(), period, 0));
     }
 
     /// Completed when the node serves nobody any more: normally after [#close], exceptionally if its control thread has failed,

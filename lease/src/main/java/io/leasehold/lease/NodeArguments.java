@@ -5,9 +5,11 @@ import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.text.ByteSize;
 import io.leasehold.rdma.text.HostPort;
 import java.nio.file.Path;
+import java.util.EnumMap;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.stream.IntStream;
@@ -24,26 +26,10 @@ import org.jspecify.annotations.Nullable;
 /// @param data the data directory of a durable node
 /// @param members the addresses of a durable cluster's nodes, by their numbers
 /// @param given the options that the command line sets
+/// @param setup the other options
 record NodeArguments(@Nullable Path conf, long memoryBytes, DeviceOptions device, String cluster, int node,
-        boolean untilStdinCloses, @Nullable Path data, List<String> members, Set<String> given) {
-    static final String USAGE = """
-            Usage: node --memory SIZE [OPTION...]
-
-              --memory SIZE          memory to own, a multiple of 1 MiB: 512m, 2GiB, 1.5g
-              --device DEVICE        what serves the memory: soft, the software fabric; verbs, the first RDMA device; or
-                                     verbs:NAME, as ibv_devices names it (soft). Append ,tclass=N ,sl=N or ,pkey-index=N
-                                     to choose the network path
-              --host HOST[:PORT]     address to listen at, and to be reached at (127.0.0.1)
-              --port PORT            port to listen at, 0 for any free one (0)
-              --conf FILE            a memcached.conf: publish the address in that memcached; or a cluster.conf: listen at
-                                     the address of the line that --node, --host or --port selects
-              --cluster ID           name of the cluster there (leasehold)
-              --node N               number of this node in the cluster, 0 to 1023 (0)
-              --data DIR             keep replicated structures in this directory, so that they survive a restart
-              --members LIST         with --data: the addresses of a durable cluster's nodes, by number from 0, as
-                                     db1:7471,db2:7471,db3:7471. The node listens at its own, unless --host or --port is given
-              --until-stdin-closes   end when the standard input does
-            """;
+        boolean untilStdinCloses, @Nullable Path data, List<String> members, Set<String> given, NodeSetup setup) {
+    static final String USAGE = NodeFlag.usage();
 
     private static final int MEBIBYTES_MAX = 1 << 18;
 
@@ -62,7 +48,8 @@ record NodeArguments(@Nullable Path conf, long memoryBytes, DeviceOptions device
         Path data = null;
         List<String> members = List.of();
         Set<String> given = new HashSet<>();
-        Iterator<String> rest = arguments.iterator();
+        Map<NodeFlag, String> others = new EnumMap<>(NodeFlag.class);
+        Iterator<String> rest = NodeFlag.expand(arguments).iterator();
         while (rest.hasNext()) {
             String option = rest.next();
             given.add(option);
@@ -77,7 +64,8 @@ record NodeArguments(@Nullable Path conf, long memoryBytes, DeviceOptions device
                 case "--data" -> data = Path.of(value(option, rest));
                 case "--members" -> members = members(value(option, rest));
                 case "--until-stdin-closes" -> untilStdinCloses = true;
-                default -> throw new IllegalArgumentException("unknown argument '" + option + "'");
+                default -> others.put(NodeFlag.of(option)
+                        .orElseThrow(() -> new IllegalArgumentException("unknown argument '" + option + "'")), value(option, rest));
             }
         }
         if (memoryBytes == 0) {
@@ -86,8 +74,11 @@ record NodeArguments(@Nullable Path conf, long memoryBytes, DeviceOptions device
         if (given.contains("--port")) {
             address = address.withPort(port);
         }
+        NodeSetup setup = new NodeSetup(others);
+        setup.check();
+        NodeOptions _ = setup.limited(NodeOptions.ofMemory(memoryBytes));
         return new NodeArguments(conf, memoryBytes, device.withAddress(address.host(), address.port().orElse(0)), cluster, node,
-                untilStdinCloses, data, members, Set.copyOf(given)).amongMembers();
+                untilStdinCloses, data, members, Set.copyOf(given), setup).amongMembers();
     }
 
     private static List<String> members(String list) {
@@ -109,7 +100,7 @@ record NodeArguments(@Nullable Path conf, long memoryBytes, DeviceOptions device
         HostPort own = HostPort.parse(members.get(node));
         DeviceOptions listening = device.withAddress(given.contains("--host") ? device.host() : own.host(),
                 device.port() != 0 ? device.port() : own.port().orElseThrow());
-        return new NodeArguments(conf, memoryBytes, listening, cluster, node, untilStdinCloses, data, members, given);
+        return new NodeArguments(conf, memoryBytes, listening, cluster, node, untilStdinCloses, data, members, given, setup);
     }
 
     /// These arguments with the number, address and provider of the one listed node that they select.
@@ -125,7 +116,7 @@ record NodeArguments(@Nullable Path conf, long memoryBytes, DeviceOptions device
         DeviceOptions chosen = given.contains("--device") ? device : device(conf + ":", listed.provider());
         String host = given.contains("--host") ? device.host() : listed.host();
         return new NodeArguments(conf, memoryBytes, chosen.withAddress(host, listed.port()), cluster, selected[0], untilStdinCloses, data,
-                members, given);
+                members, given, setup);
     }
 
     private boolean selects(int number, EndpointAddress listed) {
@@ -142,7 +133,7 @@ record NodeArguments(@Nullable Path conf, long memoryBytes, DeviceOptions device
 
     NodeOptions options() {
         NodeOptions options = NodeOptions.ofMemory(memoryBytes).withNode(node);
-        return options.withDevice(device.withMaxWindows(options.device().maxWindows()));
+        return setup.limited(options.withDevice(device.withMaxWindows(options.device().maxWindows()))).withPolicy(setup.policy());
     }
 
     /// The memory as a person writes it.

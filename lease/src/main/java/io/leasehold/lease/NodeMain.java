@@ -1,5 +1,6 @@
 package io.leasehold.lease;
 
+import com.google.common.net.InetAddresses;
 import io.leasehold.rdma.MemcachedConf;
 import io.leasehold.rdma.RdmaException;
 import io.leasehold.rdma.Rendezvous;
@@ -13,15 +14,17 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.ServiceLoader;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CountDownLatch;
-import java.util.function.Function;
+import java.util.function.BiFunction;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The program that is a memory node: starts it, tells the cluster where it is, and runs until it is asked to end. See
-/// [NodeArguments#USAGE].
-final class NodeMain {
+/// `node --help`.
+public final class NodeMain {
     private static final int EXIT_TROUBLE = 1;
     private static final int EXIT_USAGE = 2;
     private static final Duration RENDEZVOUS_TIMEOUT = Duration.ofSeconds(5);
@@ -47,6 +50,11 @@ final class NodeMain {
         System.exit(status);
     }
 
+    /// The options, each with the label of its value if it takes one, such as `--memory SIZE`.
+    public static List<String> options() {
+        return Stream.of(NodeFlag.values()).map(NodeFlag::synopsis).toList();
+    }
+
     /// Runs a node until `asked` is counted down, or `in` ends if the arguments say so.
     ///
     /// @return the exit status
@@ -55,7 +63,7 @@ final class NodeMain {
     }
 
     /// The same with a node that `start` makes.
-    static int run(List<String> arguments, Function<NodeOptions, MemoryNode> start, InputStream in, PrintStream out,
+    static int run(List<String> arguments, BiFunction<NodeOptions, NodeSettings, MemoryNode> start, InputStream in, PrintStream out,
             PrintStream err, CountDownLatch asked) {
         if (arguments.contains("--help")) {
             out.print(NodeArguments.USAGE);
@@ -68,6 +76,9 @@ final class NodeMain {
             err.println("leasehold node: " + e.getMessage());
             err.print(NodeArguments.USAGE);
             return EXIT_USAGE;
+        } catch (UncheckedIOException e) {
+            err.println("leasehold node: " + e.getMessage());
+            return EXIT_TROUBLE;
         }
         try {
             MemcachedConf memcached = null;
@@ -78,7 +89,12 @@ final class NodeMain {
                     parsed = parsed.listedIn(discovery.listedNodes());
                 }
             }
-            run(parsed, memcached, start, in, out, asked);
+            NodeSettings settings = parsed.setup().settings();
+            if (!settings.tls().authenticates() && !NodeSetup.isLoopback(parsed.device().host())) {
+                err.println("leasehold node: warning: the node listens at " + parsed.device().host() + " without authentication, so whoever"
+                        + " reaches it may read and change all data; see --tls-cert with --tokens or --tls-ca");
+            }
+            run(parsed, settings, memcached, start, in, out, asked);
             return 0;
         } catch (CompletionException e) {
             err.println("leasehold node: the node has failed: "
@@ -93,27 +109,36 @@ final class NodeMain {
         return EXIT_TROUBLE;
     }
 
-    private static void run(NodeArguments arguments, @Nullable MemcachedConf memcached, Function<NodeOptions, MemoryNode> start,
-            InputStream in, PrintStream out, CountDownLatch asked) {
+    private static void run(NodeArguments arguments, NodeSettings settings, @Nullable MemcachedConf memcached,
+            BiFunction<NodeOptions, NodeSettings, MemoryNode> start, InputStream in, PrintStream out, CountDownLatch asked) {
+        NodeOptions options = arguments.options();
         Path data = arguments.data();
         // First, so that a node does not come up where nobody would find it.
         try (Rendezvous rendezvous = memcached == null ? null : Rendezvous.memcached(memcached, arguments.cluster(), RENDEZVOUS_TIMEOUT);
-                DurableNode durable = data == null ? null : DurableNode.start(arguments.options(), data, arguments.members());
-                MemoryNode unlessDurable = durable == null ? start.apply(arguments.options()) : null) {
+                DurableNode durable = data == null ? null : DurableNode.start(options, settings, data, arguments.members());
+                MemoryNode unlessDurable = durable == null ? start.apply(options, settings) : null) {
             MemoryNode node = durable != null ? durable.node() : Objects.requireNonNull(unlessDurable);
-            serve(arguments, node, durable != null ? durable.whenEnded() : node.whenEnded(), rendezvous, in, out, asked);
+            try (NodeMonitor monitor = arguments.setup().http().map(at -> monitors().start(node, options, settings, at)).orElse(null)) {
+                serve(arguments, node, durable != null ? durable.whenEnded() : node.whenEnded(), rendezvous, monitor, in, out, asked);
+            }
         }
     }
 
+    private static NodeMonitor.Factory monitors() {
+        return ServiceLoader.load(NodeMonitor.Factory.class, NodeMain.class.getClassLoader()).findFirst()
+                .orElseThrow(() -> new IllegalStateException("--http needs io.leasehold:leasehold-tools on the class path"));
+    }
+
     private static void serve(NodeArguments arguments, MemoryNode node, CompletableFuture<Void> ended, @Nullable Rendezvous rendezvous,
-            InputStream in, PrintStream out, CountDownLatch asked) {
+            @Nullable NodeMonitor monitor, InputStream in, PrintStream out, CountDownLatch asked) {
         try (Membership _ = rendezvous == null ? null : node.join(rendezvous, Membership.PERIOD)) {
             String name = "node/" + arguments.node();
             if (rendezvous != null) {
-                rendezvous.publish(name, node.address().toString().getBytes(StandardCharsets.UTF_8));
+                rendezvous.publish(name, node.advertisedAddress().toString().getBytes(StandardCharsets.UTF_8));
             }
-            out.println("leasehold node " + arguments.node() + " at " + node.address() + ", " + arguments.memoryText()
-                    + (arguments.data() == null ? "" : ", data in " + arguments.data()));
+            out.println("leasehold node " + arguments.node() + " at " + node.advertisedAddress() + ", " + arguments.memoryText()
+                    + (arguments.data() == null ? "" : ", data in " + arguments.data()) + (monitor == null ? ""
+                    : ", status at http://" + InetAddresses.toUriString(monitor.address().getAddress()) + ":" + monitor.address().getPort()));
             out.flush();
             if (arguments.untilStdinCloses()) {
                 Thread.ofPlatform().daemon().name("leasehold-node-stdin").start(() -> drain(in, asked));

@@ -15,6 +15,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Unprotected;
 import io.leasehold.lease.internal.time.SystemClock;
 import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.RdmaDevice;
+import io.leasehold.rdma.Tls;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -73,7 +74,15 @@ public final class Session implements AutoCloseable {
     /// @throws NodeUnavailableException if it cannot be reached within [SessionOptions#connectTimeout()]
     /// @throws CapacityException if it has too many sessions
     public static Session connect(EndpointAddress node, SessionOptions options) {
-        RdmaDevice device = RdmaDevice.open(options.device());
+        return connect(node, options, Tls.NONE);
+    }
+
+    /// As [#connect(EndpointAddress, SessionOptions)], with TLS. At a node that authenticates, the session has the principal that it proves,
+    /// and `options` must name that one or none.
+    ///
+    /// @throws AccessDeniedException if either side does not accept the other's certificate or token
+    public static Session connect(EndpointAddress node, SessionOptions options, Tls tls) {
+        RdmaDevice device = RdmaDevice.open(options.device(), tls);
         try {
             return new Session(new Succession(device, true, () -> node, options, RANDOM_IDS).first(), true);
         } catch (RuntimeException e) {
@@ -86,7 +95,12 @@ public final class Session implements AutoCloseable {
     ///
     /// @throws NodeUnavailableException if none can be reached within [SessionOptions#connectTimeout()] each
     public static Session connect(Cluster cluster, SessionOptions options) {
-        ClusterNodes nodes = new ClusterNodes(cluster, RdmaDevice.open(options.device()), options, RANDOM_IDS);
+        return connect(cluster, options, Tls.NONE);
+    }
+
+    /// As [#connect(Cluster, SessionOptions)], with TLS: see [#connect(EndpointAddress, SessionOptions, Tls)].
+    public static Session connect(Cluster cluster, SessionOptions options, Tls tls) {
+        ClusterNodes nodes = new ClusterNodes(cluster, RdmaDevice.open(options.device(), tls), options, RANDOM_IDS);
         try {
             nodes.connectAny();
             return new Session(nodes);
@@ -178,7 +192,12 @@ public final class Session implements AutoCloseable {
 
     /// Connects to a node whose address is given as text, as `10.0.0.1:7471` or `soft:10.0.0.1:7471`.
     public static Session connect(String node, SessionOptions options) {
-        return connect(EndpointAddress.parse(node, options.device().provider()), options);
+        return connect(node, options, Tls.NONE);
+    }
+
+    /// As [#connect(String, SessionOptions)], with TLS: see [#connect(EndpointAddress, SessionOptions, Tls)].
+    public static Session connect(String node, SessionOptions options, Tls tls) {
+        return connect(EndpointAddress.parse(node, options.device().provider()), options, tls);
     }
 
     /// Connects to a node through a device that the caller owns and that other sessions may share.
@@ -415,6 +434,14 @@ public final class Session implements AutoCloseable {
         public boolean isSpread() {
             return false;
         }
+    }
+
+    /// The heaps and the named memory that the session may read, in the order of their creation. Names that come or go meanwhile may be
+    /// missing.
+    ///
+    /// @throws UnsupportedOperationException if a node is of version 0.1.0
+    public List<NameEntry> names() {
+        return names == null ? NameListing.atNode(nodes.only("names")) : NameListing.inCluster(nodes);
     }
 
     /// Frees named memory; leases on it end.

@@ -132,6 +132,9 @@ final class SessionCore {
         } catch (RuntimeException e) {
             core.state.end(End.UNREACHABLE, "it was never connected", e);
             core.close();
+            if (e instanceof RdmaException refusal && refusal.isAuthenticationFailure()) {
+                throw AccessDeniedException.of(node + ": " + refusal.getCause().getMessage(), e);
+            }
             if (e instanceof RdmaException) {
                 long millis = (SystemClock.NANOS.getAsLong() - start) / 1_000_000;
                 throw new NodeUnavailableException(node + ": not connected after " + millis + " ms: " + e.getMessage()
@@ -386,6 +389,10 @@ final class SessionCore {
     /// Whether the node registers writers and lets clients sweep its heaps.
     boolean offersUpkeep() {
         return connector.isOffered(Feature.UPKEEP);
+    }
+
+    boolean listsNames() {
+        return connector.isOffered(Feature.LISTING);
     }
 
     boolean isDurable() {

@@ -224,7 +224,7 @@ final class NodeFaultsTest {
         try (Failing failing = new Failing()) {
             ByteArrayOutputStream err = new ByteArrayOutputStream();
             CompletableFuture<Integer> status = new CompletableFuture<>();
-            Thread.ofPlatform().daemon().start(() -> status.complete(NodeMain.run(List.of("--memory", "4m"), _ -> failing.node,
+            Thread.ofPlatform().daemon().start(() -> status.complete(NodeMain.run(List.of("--memory", "4m"), (_, _) -> failing.node,
                     InputStream.nullInputStream(), new PrintStream(OutputStream.nullOutputStream()),
                     new PrintStream(err, true, StandardCharsets.UTF_8), new CountDownLatch(1))));
             failing.provoke();

@@ -99,8 +99,8 @@ final class ConnectionDesk {
     }
 
     private void connectControl(ConnectionRequest request, ConnectionHello hello) {
-        ControlConnection connection = new ControlConnection(serials.incrementAndGet(), hello.session(), touched::add,
-                fabric.controlDomain(), fabric.controlCompletions());
+        ControlConnection connection = new ControlConnection(serials.incrementAndGet(), hello.session(), request.principal(),
+                touched::add, fabric.controlDomain(), fabric.controlCompletions());
         String refusal = decide(() -> add(connection));
         if (refusal != null) {
             connection.close();
@@ -167,7 +167,7 @@ final class ConnectionDesk {
 
     /// Waits until the session may have another data or call queue pair, or rejects the request and returns `null`.
     private SessionTable.@Nullable Leave admit(ConnectionRequest request, ConnectionHello hello) {
-        SessionTable.Leave leave = leave(hello.session());
+        SessionTable.Leave leave = leave(hello.session(), request.principal());
         if (leave == null) {
             // Who guesses sessions gets no more answers than who wears out queue pairs of its own.
             hasWaited(NodeSession.PATH_INTERVAL_NANOS);
@@ -182,9 +182,9 @@ final class ConnectionDesk {
     }
 
     /// Asks the control thread whether a session may have another queue pair; `null` if it does not know the session.
-    private SessionTable.@Nullable Leave leave(UUID session) {
+    private SessionTable.@Nullable Leave leave(UUID session, Optional<String> proven) {
         try {
-            return loop.ask(() -> Optional.ofNullable(sessions.leave(session, WAIT_MAX_NANOS))).join().orElse(null);
+            return loop.ask(() -> Optional.ofNullable(sessions.leave(session, proven, WAIT_MAX_NANOS))).join().orElse(null);
         } catch (CompletionException e) {
             return null;
         }
@@ -231,6 +231,12 @@ final class ConnectionDesk {
         if (connections.size() + closing - calls.delegations().count() >= fabric.connectionsMax()) {
             return "all " + fabric.connectionsMax() + " control connections of the node are in use; raise maxSessions of its "
                     + "NodeOptions";
+        }
+        String principal = connection.principal().orElse(null);
+        long max = principal == null ? Long.MAX_VALUE : sessions.quotas().connectionsMax(principal);
+        if (connections.size() >= max && connections.values().stream().filter(one -> one.principal().equals(connection.principal()))
+                .count() >= max) {
+            return "'" + principal + "' has more connections than its quota of sessions needs";
         }
         connections.put(connection.serial(), connection);
         Timer<Runnable> timer = new Timer<>(() -> timeOver(connection));

@@ -12,6 +12,7 @@ import io.leasehold.lease.internal.node.grant.LeaseDemand;
 import io.leasehold.lease.internal.node.grant.NodeLease;
 import io.leasehold.lease.internal.node.grant.NodeSession;
 import io.leasehold.lease.internal.node.grant.Permissions;
+import io.leasehold.lease.internal.node.memory.Account;
 import io.leasehold.lease.internal.node.memory.Allocation;
 import io.leasehold.lease.internal.node.memory.Allocation.Use;
 import io.leasehold.lease.internal.node.memory.FreeRanges.Span;
@@ -77,6 +78,7 @@ public final class MemoryDesk {
     private final HeapUpkeep upkeep;
     private final MemoryWaits waits;
     private final CatalogueEntries catalogue;
+    private final NameIndex index;
     private final Map<String, Allocation> named = new HashMap<>();
     private final Map<Long, Allocation> namedById = new HashMap<>();
     private final Map<String, NodeHeap> heapsByName = new HashMap<>();
@@ -102,11 +104,16 @@ public final class MemoryDesk {
         shortage = new Shortage(heaps.values(), letExpire, clock);
         upkeep = new HeapUpkeep(heaps, shortage, clock, memory.bytes());
         catalogue = new CatalogueEntries(memory);
+        index = new NameIndex(permissions);
         waits = new MemoryWaits(this, shortage, permissions, letExpire, clock);
     }
 
     HeapUpkeep upkeep() {
         return upkeep;
+    }
+
+    NameIndex index() {
+        return index;
     }
 
     MemoryWaits waits() {
@@ -268,7 +275,7 @@ public final class MemoryDesk {
             throw new RefusedException(Reason.OUT_OF_MEMORY, "the session has " + NodeSession.ALLOCATIONS_MAX
                     + " allocations; allocate larger ones and divide them");
         }
-        Allocation space = take(request.bytes(), new Use.OfSession(session.id));
+        Allocation space = take(request.bytes(), new Use.OfSession(session.id), session.account);
         session.memory.put(space.offset(), space);
         return new Allocated(space.offset(), space.lengthBytes());
     }
@@ -315,7 +322,9 @@ public final class MemoryDesk {
         }
         checkName(request.name(), request.create(), named, "named memory");
         permissions.checkMayChange(session, AccessPolicy.Kind.NAMED, request.name());
-        space = take(request.bytes(), new Use.Named(++lastId, request.name()));
+        checkMayAddName(session.account);
+        space = take(request.bytes(), new Use.Named(++lastId, request.name()), session.account);
+        index.add(space);
         namedById.put(lastId, space);
         named.put(request.name(), space);
         return new Named(space.offset(), space.lengthBytes(), true);
@@ -327,6 +336,9 @@ public final class MemoryDesk {
             throw noSuchName("named memory", request.name());
         }
         permissions.checkMayChange(session, AccessPolicy.Kind.NAMED, request.name());
+        if (space.account() != session.account) {
+            permissions.checkMayDestroy(session, space.use().target());
+        }
         named.remove(request.name());
         release(space);
         return new Done();
@@ -377,18 +389,27 @@ public final class MemoryDesk {
         return new RefusedException(Reason.NO_SUCH_NAME, "there is no " + what + " '" + name + "'");
     }
 
-    private Allocation take(long bytes, Use use) throws RefusedException {
+    private void checkMayAddName(Account account) throws RefusedException {
+        if (!account.mayAddName(memory.bytes(), NAMES_MAX)) {
+            throw new RefusedException(Reason.OUT_OF_MEMORY, account.describe() + ", which allows no more names");
+        }
+    }
+
+    private Allocation take(long bytes, Use use, Account account) throws RefusedException {
         if (bytes < 1) {
             throw bad(bytes + " bytes of memory were asked for");
         }
-        Allocation space = memory.allocate(bytes, use);
+        Allocation space = memory.allocate(bytes, use, account);
         if (space == null) {
-            throw outOfMemory(bytes, 0);
+            throw outOfMemory(bytes, 0, account);
         }
         return space;
     }
 
-    private RefusedException outOfMemory(long bytes, long quarantinedBytes) {
+    private RefusedException outOfMemory(long bytes, long quarantinedBytes, Account account) {
+        if (bytes <= memory.bytes() && NodeMemory.roundUp(bytes) > account.roomBytes()) {
+            return new RefusedException(Reason.OUT_OF_MEMORY, bytes + " bytes were asked for; " + account.describe());
+        }
         shortage.refused();
         return new RefusedException(Reason.OUT_OF_MEMORY, bytes + " bytes were asked for; " + memory.freeBytes() + " are free, "
                 + memory.longestFreeBytes() + " in one piece, and " + quarantinedBytes
@@ -397,6 +418,7 @@ public final class MemoryDesk {
 
     private void release(Allocation space) {
         namedById.remove(space.use().allocation());
+        index.remove(space);
         evict.accept(space);
         catalogue.freed(space);
         free(space);
@@ -429,10 +451,12 @@ public final class MemoryDesk {
         if (request.rootBytes() < 1) {
             throw bad("a root of " + request.rootBytes() + " bytes was asked for");
         }
-        heap = NodeHeap.create(++lastId, request.name(), request.rootBytes(), memory);
+        checkMayAddName(session.account);
+        heap = NodeHeap.create(++lastId, request.name(), request.rootBytes(), memory, session.account);
         if (heap == null) {
-            throw outOfMemory(request.rootBytes(), 0);
+            throw outOfMemory(request.rootBytes(), 0, session.account);
         }
+        index.add(heap.root());
         heap.users().setCreator(session.id);
         heaps.put(heap.id(), heap);
         heapsByName.put(heap.name(), heap);
@@ -449,7 +473,7 @@ public final class MemoryDesk {
         }
         Span extent = heap.allocate(request.kind(), request.minBytes(), Math.min(request.preferredBytes(), EXTENT_MAX_BYTES));
         if (extent == null) {
-            throw outOfMemory(request.minBytes(), heap.quarantinedBytes());
+            throw outOfMemory(request.minBytes(), heap.quarantinedBytes(), heap.root().account());
         }
         callTargets.update(heap.id());
         return new Allocated(extent.offset(), extent.lengthBytes());
@@ -477,14 +501,19 @@ public final class MemoryDesk {
             throw noSuchName("heap", request.name());
         }
         permissions.checkMayChange(session, AccessPolicy.Kind.HEAP, request.name());
-        return destroy(heap);
+        return destroy(session, heap);
     }
 
     Reply destroyHeap(NodeSession session, DestroyHeapById request) throws RefusedException {
-        return destroy(heap(session, request.heap()));
+        return destroy(session, heap(session, request.heap()));
     }
 
-    private Reply destroy(NodeHeap heap) {
+    private Reply destroy(NodeSession session, NodeHeap heap) throws RefusedException {
+        // A client that loses the race for a cluster's name takes back the heap that it has made for it.
+        if (!heap.users().isCreator(session.id) || heap.spaces().size() > 1 || memory.firstWord(heap.root()) != 0) {
+            permissions.checkMayDestroy(session, heap.target());
+        }
+        index.remove(heap.root());
         heapsByName.remove(heap.name());
         heaps.remove(heap.id());
         List.copyOf(heap.spaces()).forEach(evict);

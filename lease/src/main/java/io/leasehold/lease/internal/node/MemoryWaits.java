@@ -63,8 +63,8 @@ final class MemoryWaits {
         if (heap == null || !heap.mustGrowFor(kind, minBytes, preferredBytes)) {
             return;
         }
-        long tolerated = memory.bytes() / TOLERATED_PART;
-        Set<Long> leases = heap.lacks(kind, minBytes) ? heap.leasesWaitedFor(kind, memory.bytes() / NEEDED_PART, Long.MAX_VALUE)
+        long tolerated = heap.limitBytes() / TOLERATED_PART;
+        Set<Long> leases = heap.lacks(kind, minBytes) ? heap.leasesWaitedFor(kind, heap.limitBytes() / NEEDED_PART, Long.MAX_VALUE)
                 : heap.leasesWaitedFor(kind, tolerated, tolerated * 3 / 4);
         if (!leases.isEmpty() && permissions.mayChange(session, heap.target())) {
             LOG.log(Level.DEBUG, "heap {0}: {1} bytes wait for leases, which are not extended any more", heap.name(),

@@ -29,6 +29,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.FreeNamed;
 import io.leasehold.lease.internal.protocol.ControlMessage.Goodbye;
 import io.leasehold.lease.internal.protocol.ControlMessage.Hello;
 import io.leasehold.lease.internal.protocol.ControlMessage.Identify;
+import io.leasehold.lease.internal.protocol.ControlMessage.ListNames;
 import io.leasehold.lease.internal.protocol.ControlMessage.MarkLive;
 import io.leasehold.lease.internal.protocol.ControlMessage.MoreKeys;
 import io.leasehold.lease.internal.protocol.ControlMessage.OpenHeap;
@@ -208,6 +209,7 @@ final class RequestDesk {
             if (session.generation == 0 && session.asked == null) {
                 throw new RefusedException(Reason.BAD_REQUEST, "the session has never activated a data queue pair");
             }
+            Quotas.checkMoreLeases(session, 1 + others.size(), sessions.all());
             leases.request(session, requestId, memory.wanted(session, allocation, request, others),
                     Math.min(request.patienceNanos(), PATIENCE_MAX_NANOS));
         } catch (RefusedException e) {
@@ -263,6 +265,7 @@ final class RequestDesk {
                 case RecallWriters recall -> memory.upkeep().recall(session, memory.heap(session, recall.heap()), recall);
                 case MarkLive mark -> memory.upkeep().markLive(session, memory.heap(session, mark.heap()), mark);
                 case EndSweep end -> memory.upkeep().endSweep(session, memory.heap(session, end.heap()), end);
+                case ListNames(long after) -> memory.index().page(session, after);
                 case Unprotect _ -> unprotect(session);
                 case Report _ -> new Reported(reports.report());
                 case Hello _, Beat _, Activate _, Acquire _, AcquireAll _, AcquireIn _, Relinquish _, Goodbye _, PollNotices _,

@@ -14,6 +14,7 @@ import io.leasehold.lease.internal.node.grant.LeaseCommit;
 import io.leasehold.lease.internal.node.grant.LeaseRegister;
 import io.leasehold.lease.internal.node.grant.NodeSession;
 import io.leasehold.lease.internal.node.grant.NodeSession.AskedActivation;
+import io.leasehold.lease.internal.node.memory.Account;
 import io.leasehold.lease.internal.node.memory.Allocation;
 import io.leasehold.lease.internal.protocol.ControlCodec;
 import io.leasehold.lease.internal.protocol.ControlMessage.Activate;
@@ -34,6 +35,7 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -62,6 +64,7 @@ final class SessionTable {
     private final NodeCalls calls;
     private final Leftovers leftovers;
     private final Closer closer;
+    private final Quotas quotas;
     private final Consumer<Runnable> whenClosed;
     private final Map<UUID, NodeSession> sessions = new LinkedHashMap<>();
     // Those whose activation is to be carried out, if its queue pair is connected, in the order they asked.
@@ -88,6 +91,7 @@ final class SessionTable {
         this.leftovers = leftovers;
         this.closer = closer;
         this.whenClosed = whenClosed;
+        quotas = new Quotas(options.policy());
         backing = fabric.backing();
         activation = new Activation(fabric);
         clock = options.clock();
@@ -101,6 +105,10 @@ final class SessionTable {
     /// The number of sessions that are no delegates.
     int clientCount() {
         return sessions.size() - calls.delegations().count();
+    }
+
+    Quotas quotas() {
+        return quotas;
     }
 
     @Nullable NodeSession find(UUID id) {
@@ -117,10 +125,14 @@ final class SessionTable {
         if (hello.nodeEpochExpected() != 0 && hello.nodeEpochExpected() != epoch) {
             throw new RefusedException(Reason.UNAVAILABLE, "the node was started anew: what the session had there is gone");
         }
+        String principal = connection.principal().orElse(hello.principal());
+        if (!hello.principal().isEmpty() && !hello.principal().equals(principal)) {
+            throw new RefusedException(Reason.NOT_PERMITTED, "the client has proved to be '" + principal + "', and claims to be another");
+        }
         NodeSession session = sessions.get(hello.session());
         if (session == null) {
-            session = begin(hello);
-        } else if (!session.principal.equals(hello.principal())) {
+            session = begin(hello, principal);
+        } else if (!session.principal.equals(principal)) {
             throw new RefusedException(Reason.NOT_PERMITTED, "the session belongs to another principal");
         }
         ControlConnection old = session.connection;
@@ -135,11 +147,15 @@ final class SessionTable {
                 options.maxLeasesPerSession(), options.unprotected(), backing.kind(), clock.getAsLong());
     }
 
-    private NodeSession begin(Hello hello) throws RefusedException {
+    private NodeSession begin(Hello hello, String principal) throws RefusedException {
         if (hello.nodeEpochExpected() != 0) {
             throw sessionEnded();
         }
-        NodeSession client = calls.delegations().clientOf(hello.session(), hello.principal());
+        NodeSession client = calls.delegations().clientOf(hello.session(), principal);
+        Account account = quotas.accountOf(principal);
+        if (client == null) {
+            Quotas.checkAnotherSession(principal, account, sessions.values().stream().filter(one -> !calls.delegations().isDelegate(one)));
+        }
         if (client != null) {
             endDelegateOf(client, "another delegate has taken its place");
             if (calls.delegations().count() == fabric.delegatesMax()) {
@@ -155,7 +171,7 @@ final class SessionTable {
         } catch (RdmaException e) {
             throw new RefusedException(Reason.OUT_OF_SESSIONS, "no lease words for another session: " + e.getMessage());
         }
-        NodeSession session = new NodeSession(hello.session(), hello.principal(), row, clock, this::termOver);
+        NodeSession session = new NodeSession(hello.session(), principal, account, row, clock, this::termOver);
         try {
             backing.enter(session);
         } catch (RdmaException e) {
@@ -253,10 +269,13 @@ final class SessionTable {
     record Leave(DataDomain domain, long waitNanos) {
     }
 
-    /// Whether a session may have another data queue pair; `null` if the node does not know it.
-    @Nullable Leave leave(UUID id, long patienceNanos) {
+    /// Whether a session may have another data queue pair; `null` if the node does not know it, or it is another principal's.
+    ///
+    /// @param proven who asks, if the node authenticates
+    @Nullable Leave leave(UUID id, Optional<String> proven, long patienceNanos) {
         NodeSession session = sessions.get(id);
-        return session == null ? null : new Leave(backing.domain(session), session.connecting.next(clock.getAsLong(), patienceNanos));
+        return session == null || !proven.orElse(session.principal).equals(session.principal) ? null
+                : new Leave(backing.domain(session), session.connecting.next(clock.getAsLong(), patienceNanos));
     }
 
     /// Takes a data queue pair of a session, which is about to be connected; it replaces what had its index.

@@ -1,8 +1,10 @@
 package io.leasehold.lease.internal.protocol;
 
+import io.leasehold.lease.AccessPolicy.Kind;
 import io.leasehold.lease.HeapKind;
 import io.leasehold.lease.LeaseBacking;
 import io.leasehold.lease.LeaseMode;
+import io.leasehold.lease.NameEntry;
 import io.leasehold.lease.NodeReport;
 import io.leasehold.lease.internal.protocol.ControlMessage.Acquire;
 import io.leasehold.lease.internal.protocol.ControlMessage.AcquireAll;
@@ -34,9 +36,11 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Identified;
 import io.leasehold.lease.internal.protocol.ControlMessage.Identify;
 import io.leasehold.lease.internal.protocol.ControlMessage.Keys;
 import io.leasehold.lease.internal.protocol.ControlMessage.LeaseKey;
+import io.leasehold.lease.internal.protocol.ControlMessage.ListNames;
 import io.leasehold.lease.internal.protocol.ControlMessage.MarkLive;
 import io.leasehold.lease.internal.protocol.ControlMessage.MoreKeys;
 import io.leasehold.lease.internal.protocol.ControlMessage.Named;
+import io.leasehold.lease.internal.protocol.ControlMessage.Names;
 import io.leasehold.lease.internal.protocol.ControlMessage.Notices;
 import io.leasehold.lease.internal.protocol.ControlMessage.OpenHeap;
 import io.leasehold.lease.internal.protocol.ControlMessage.OpenNamed;
@@ -134,6 +138,8 @@ public final class ControlCodec {
     public static final int RANGES_MAX = 250;
     /// Most writers, and most heaps, in one [Notices].
     public static final int NOTICES_MAX = 128;
+    /// Most names in one response, which has room for so many of the longest.
+    public static final int NAMES_MAX = 15;
     /// Longest name or principal, in bytes of UTF-8.
     static final int NAME_BYTES_MAX = 255;
     /// How the names of a cluster's catalogue entries begin. A node guards them as it guards heaps.
@@ -235,6 +241,7 @@ public final class ControlCodec {
             case RecallWriters _ -> Opcode.RECALL_WRITERS;
             case MarkLive _ -> Opcode.MARK_LIVE;
             case EndSweep _ -> Opcode.END_SWEEP;
+            case ListNames _ -> Opcode.LIST_NAMES;
             case Welcome _ -> Opcode.WELCOME;
             case Keys _ -> Opcode.KEYS;
             case Granted _ -> Opcode.GRANTED;
@@ -251,6 +258,7 @@ public final class ControlCodec {
             case Notices _ -> Opcode.NOTICES;
             case SweepBegun _ -> Opcode.SWEEP_BEGUN;
             case Count _ -> Opcode.COUNT;
+            case Names _ -> Opcode.NAMES;
         };
     }
 
@@ -300,6 +308,7 @@ public final class ControlCodec {
             case RecallWriters(long heap, long sweep, boolean isNew) -> writer.u64(heap).u64(sweep).bool(isNew);
             case MarkLive(long heap, long sweep, List<Range> ranges) -> writeRanges(ranges, RANGES_MAX, writer.u64(heap).u64(sweep));
             case EndSweep(long heap, long sweep, SweepEnd end) -> writer.u64(heap).u64(sweep).u8(WireCode.of(end));
+            case ListNames(long after) -> writer.u64(after);
         }
     }
 
@@ -363,7 +372,20 @@ public final class ControlCodec {
             case SweepBegun(long sweep, boolean hasGarbage, List<Range> sparse) ->
                     writeRanges(sparse, RANGES_MAX, writer.u64(sweep).bool(hasGarbage));
             case Count(int count) -> writer.u32(count);
+            case Names(List<NameEntry> entries, long next) -> {
+                writer.count(entries.size(), NAMES_MAX, "names");
+                entries.forEach(entry -> writer.bool(entry.kind() == Kind.HEAP).text(entry.name(), NAME_BYTES_MAX).u64(entry.bytes()));
+                writer.u64(next);
+            }
         }
+    }
+
+    private static Names readNames(MessageReader in) throws MalformedMessageException {
+        List<NameEntry> entries = new ArrayList<>();
+        for (int left = in.count(NAMES_MAX, "names"); left > 0; left--) {
+            entries.add(new NameEntry(in.bool() ? Kind.HEAP : Kind.NAMED, in.text(NAME_BYTES_MAX), in.u64()));
+        }
+        return new Names(entries, in.u64());
     }
 
     private static void writeReport(NodeReport report, MessageWriter writer) {
@@ -417,6 +439,7 @@ public final class ControlCodec {
             case Opcode.REMOVE_WRITER -> new RemoveWriter(in.u64(), in.bool());
             case Opcode.ALLOCATE_AS -> new AllocateAs(in.u64(), in.bool(), (AllocateExtent) readRequest(Opcode.ALLOCATE_EXTENT, in));
             case Opcode.RETIRE_AS -> new RetireAs(in.u64(), (Retire) readRequest(Opcode.RETIRE, in));
+            case Opcode.LIST_NAMES -> new ListNames(in.u64());
             case Opcode.COUNT_UNREGISTERED -> new CountUnregistered(in.u64());
             case Opcode.BEGIN_SWEEP -> new BeginSweep(in.u64(), in.bool());
             case Opcode.RECALL_WRITERS -> new RecallWriters(in.u64(), in.u64(), in.bool());
@@ -492,6 +515,7 @@ public final class ControlCodec {
             case Opcode.NOTICES -> new Notices((BeatReply) readReply(Opcode.BEAT_REPLY, in), readIds(NOTICES_MAX, "writers", in),
                     readIds(NOTICES_MAX, "heaps", in));
             case Opcode.SWEEP_BEGUN -> new SweepBegun(in.u64(), in.bool(), readRanges(RANGES_MAX, in));
+            case Opcode.NAMES -> readNames(in);
             case Opcode.COUNT -> new Count(in.u32());
             default -> throw new MalformedMessageException("unknown opcode " + opcode);
         };
@@ -532,6 +556,7 @@ public final class ControlCodec {
         static final int RECALL_WRITERS = 31;
         static final int MARK_LIVE = 32;
         static final int END_SWEEP = 33;
+        static final int LIST_NAMES = 34;
 
         static final int FIRST_REPLY = 128;
         static final int WELCOME = 129;
@@ -550,6 +575,7 @@ public final class ControlCodec {
         static final int NOTICES = 142;
         static final int SWEEP_BEGUN = 143;
         static final int COUNT = 144;
+        static final int NAMES = 145;
 
         private Opcode() {
         }

@@ -3,6 +3,7 @@ package io.leasehold.lease.internal.protocol;
 import io.leasehold.lease.HeapKind;
 import io.leasehold.lease.LeaseBacking;
 import io.leasehold.lease.LeaseMode;
+import io.leasehold.lease.NameEntry;
 import io.leasehold.lease.NodeReport;
 import java.util.List;
 import java.util.UUID;
@@ -243,6 +244,18 @@ public sealed interface ControlMessage {
         NEEDLESS,
         /// The heap still needs a sweep.
         FAILED
+    }
+
+    /// Asks for the next heaps and named memory that the session may read, at a node with [Feature#LISTING].
+    ///
+    /// @param after 0 at first, and then what the last response said
+    record ListNames(long after) implements Request {
+    }
+
+    /// Response to [ListNames].
+    ///
+    /// @param next where to go on; 0 at the end
+    record Names(List<NameEntry> entries, long next) implements Reply {
     }
 
     /// Asks for one key to all memory; see `NodeOptions.unprotected()`.

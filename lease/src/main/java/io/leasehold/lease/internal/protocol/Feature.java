@@ -16,7 +16,9 @@ public enum Feature {
     /// The node accepts a call queue pair, which speaks the protocol of [CallCodec].
     CALLS(2),
     /// The node is durable, and serves the calls of replicated structures.
-    REPLICATION(3);
+    REPLICATION(3),
+    /// The node lists its names.
+    LISTING(4);
 
     private final int bit;
 

@@ -93,6 +93,10 @@ public final class Delegations {
         byDelegate.put(delegate, client);
     }
 
+    public boolean isDelegate(NodeSession session) {
+        return byDelegate.containsKey(session);
+    }
+
     /// The number of delegates.
     public int count() {
         return byDelegate.size();

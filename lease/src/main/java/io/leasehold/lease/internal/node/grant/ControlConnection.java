@@ -18,6 +18,7 @@ import java.lang.foreign.Arena;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.EnumSet;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -44,6 +45,7 @@ public final class ControlConnection implements AutoCloseable {
 
     private final long serial;
     private final UUID claimed;
+    private final Optional<String> principal;
     private final Consumer<ControlConnection> onTouched;
     private final Arena arena = Arena.ofShared();
     private final MemoryRegion region;
@@ -62,8 +64,9 @@ public final class ControlConnection implements AutoCloseable {
     /// @param serial a number that no other connection of the node has
     /// @param claimed the session that the client has named
     /// @param onTouched told, on the control thread, when there is something to flush or it has failed
-    public ControlConnection(long serial, UUID claimed, Consumer<ControlConnection> onTouched, ProtectionDomain domain,
-            CompletionQueue completions) {
+    public ControlConnection(long serial, UUID claimed, Optional<String> principal, Consumer<ControlConnection> onTouched,
+            ProtectionDomain domain, CompletionQueue completions) {
+        this.principal = principal;
         this.serial = serial;
         this.claimed = claimed;
         this.onTouched = onTouched;
@@ -90,6 +93,11 @@ public final class ControlConnection implements AutoCloseable {
             close();
             throw e;
         }
+    }
+
+    /// Who the client has proved to be, if the node authenticates.
+    public Optional<String> principal() {
+        return principal;
     }
 
     private void prepare() {

@@ -5,6 +5,7 @@ import io.leasehold.lease.internal.node.fabric.Grantee;
 import io.leasehold.lease.internal.node.fabric.Opening;
 import io.leasehold.lease.internal.node.fabric.RevokedKeys;
 import io.leasehold.lease.internal.node.fabric.WordRow;
+import io.leasehold.lease.internal.node.memory.Account;
 import io.leasehold.lease.internal.node.memory.Allocation;
 import io.leasehold.lease.internal.protocol.ControlMessage.Activate;
 import io.leasehold.lease.internal.protocol.ControlMessage.LeaseKey;
@@ -32,6 +33,7 @@ public final class NodeSession implements Grantee {
 
     public final UUID id;
     public final String principal;
+    public final Account account;
     public final WordRow row;
     public final SessionReplies replies = new SessionReplies();
     /// Its leases that have begun and not ended, by id, oldest first.
@@ -76,9 +78,10 @@ public final class NodeSession implements Grantee {
     public record AskedActivation(long requestId, Activate request) {
     }
 
-    public NodeSession(UUID id, String principal, WordRow row, LongSupplier clock, Consumer<NodeSession> termOver) {
+    public NodeSession(UUID id, String principal, Account account, WordRow row, LongSupplier clock, Consumer<NodeSession> termOver) {
         this.id = id;
         this.principal = principal;
+        this.account = account;
         this.row = row;
         connecting = new Pace(PATH_INTERVAL_NANOS, PATHS_MAX, clock.getAsLong());
         revokedKeys = new RevokedKeys(clock);
@@ -111,5 +114,9 @@ public final class NodeSession implements Grantee {
         if (replies.answer(requestId, reply) && connection != null) {
             connection.send(requestId, reply);
         }
+    }
+
+    public int leasesHeldOrWanted() {
+        return leases.size() + grants.size();
     }
 }

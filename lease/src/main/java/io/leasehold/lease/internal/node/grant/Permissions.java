@@ -12,6 +12,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
 import io.leasehold.lease.internal.protocol.RefusedException;
 import java.util.EnumSet;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 
 /// Turns a request into the question that the node asks its [AccessPolicy]. Only the control thread uses it.
 public final class Permissions {
@@ -32,6 +33,18 @@ public final class Permissions {
 
     public void checkMayChange(NodeSession session, Kind kind, String name) throws RefusedException {
         check(session, new Target(kind, name), WRITE);
+    }
+
+    public boolean mayOpen(NodeSession session, Target target) {
+        return allows(session, target, READ);
+    }
+
+    /// The caller has checked that the session may change it.
+    public void checkMayDestroy(NodeSession session, Target target) throws RefusedException {
+        if (!ask(() -> policy.allowsDestroying(session.principal, target))) {
+            throw new RefusedException(Reason.NOT_PERMITTED, "the node's policy does not allow '" + session.principal + "' to destroy "
+                    + target.kind() + " '" + target.name() + "'");
+        }
     }
 
     public boolean mayChange(NodeSession session, Target target) {
@@ -81,8 +94,12 @@ public final class Permissions {
     }
 
     private boolean allows(NodeSession session, Target target, Set<AccessRight> rights) {
+        return ask(() -> policy.allows(session.principal, target, Set.copyOf(rights)));
+    }
+
+    private static boolean ask(BooleanSupplier question) {
         try {
-            return policy.allows(session.principal, target, Set.copyOf(rights));
+            return question.getAsBoolean();
         } catch (RuntimeException | Error e) {
             // A client chooses the names that the policy sees, so a failure of the policy must concern that client alone.
             LOG.log(System.Logger.Level.WARNING, "the access policy failed; the request is refused", e);

@@ -56,6 +56,7 @@ public final class Allocation {
 
     private final long offset;
     private final long lengthBytes;
+    private final Account account;
     private Use use;
     // Lease ids grow with time, and this keeps the order of adding: the first is the oldest. With each that covers a part of a chunk goes
     // its place among those that do.
@@ -66,7 +67,8 @@ public final class Allocation {
     private int finalLeases;
 
     /// @param chance balances an index of what clients choose; unknown to them
-    Allocation(long offset, long lengthBytes, Use use, RandomGenerator chance) {
+    Allocation(long offset, long lengthBytes, Use use, Account account, RandomGenerator chance) {
+        this.account = account;
         this.offset = offset;
         this.lengthBytes = lengthBytes;
         this.use = use;
@@ -85,6 +87,11 @@ public final class Allocation {
     /// The length as it was taken from the node's memory.
     long reservedBytes() {
         return NodeMemory.roundUp(lengthBytes);
+    }
+
+    /// Whom it is charged to.
+    public Account account() {
+        return account;
     }
 
     public Use use() {

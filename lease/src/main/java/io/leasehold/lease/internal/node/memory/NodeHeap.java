@@ -48,6 +48,7 @@ public final class NodeHeap {
     private final long id;
     private final String name;
     private final NodeMemory memory;
+    private final Account account;
     private final long chunkBytesMax;
     private final HeapUsers users = new HeapUsers();
     private final TreeMap<Long, HeapChunk> chunks = new TreeMap<>();
@@ -67,11 +68,12 @@ public final class NodeHeap {
     private record Released(HeapChunk chunk, Quarantine.Batch batch) {
     }
 
-    private NodeHeap(long id, String name, NodeMemory memory) {
+    private NodeHeap(long id, String name, NodeMemory memory, Account account) {
+        this.account = account;
         this.id = id;
         this.name = name;
         this.memory = memory;
-        chunkBytesMax = Math.clamp(Long.highestOneBit(memory.bytes() / CHUNKS_PER_NODE), SMALL_NODE_CHUNK_BYTES, CHUNK_BYTES_MAX);
+        chunkBytesMax = Math.clamp(Long.highestOneBit(limitBytes() / CHUNKS_PER_NODE), SMALL_NODE_CHUNK_BYTES, CHUNK_BYTES_MAX);
         for (HeapKind kind : HeapKind.values()) {
             // Ranges of two chunks never grow together: no lease could cover an extent of both.
             free.put(kind, new FreeRanges(chunks::containsKey));
@@ -82,9 +84,9 @@ public final class NodeHeap {
     /// Makes a heap with a zeroed root.
     ///
     /// @return the heap, or `null` if there is no memory for its root
-    public static @Nullable NodeHeap create(long id, String name, long rootBytes, NodeMemory memory) {
-        NodeHeap heap = new NodeHeap(id, name, memory);
-        Allocation root = memory.allocate(rootBytes, new Use.HeapRoot(heap));
+    public static @Nullable NodeHeap create(long id, String name, long rootBytes, NodeMemory memory, Account account) {
+        NodeHeap heap = new NodeHeap(id, name, memory, account);
+        Allocation root = memory.allocate(rootBytes, new Use.HeapRoot(heap), account);
         if (root == null) {
             return null;
         }
@@ -106,6 +108,15 @@ public final class NodeHeap {
 
     public Allocation root() {
         return spaces.getFirst();
+    }
+
+    /// The most that the heap could ever take: the node's memory, or its creator's quota.
+    public long limitBytes() {
+        return Math.min(memory.bytes(), account.quota().memoryBytes());
+    }
+
+    private long longestGrowthBytes() {
+        return Math.min(memory.longestFreeBytes(), account.roomBytes());
     }
 
     public HeapUsers users() {
@@ -160,7 +171,7 @@ public final class NodeHeap {
     /// large block, so each block gets the range that fits it best. Quarantine does not count as in use, since it will soon be free.
     private boolean isTight(HeapKind kind) {
         FreeRanges ranges = free(kind);
-        return Math.max(ranges.longest(), memory.longestFreeBytes()) < SMALL_NODE_CHUNK_BYTES
+        return Math.max(ranges.longest(), longestGrowthBytes()) < SMALL_NODE_CHUNK_BYTES
                 && ranges.bytes() + retiredBytes(kind) < chunkBytes(kind) / 2;
     }
 
@@ -177,8 +188,8 @@ public final class NodeHeap {
     }
 
     private boolean sparesReserve(long ownBytes) {
-        long reserve = memory.bytes() / RESERVED_PART;
-        return memory.freeBytes() <= reserve && ownBytes >= 2 * reserve;
+        long reserve = limitBytes() / RESERVED_PART;
+        return Math.min(memory.freeBytes(), account.roomBytes()) <= reserve && ownBytes >= 2 * reserve;
     }
 
     /// Whether [#allocate] would have the heap grow.
@@ -190,7 +201,7 @@ public final class NodeHeap {
     /// Whether there is no memory for `minBytes` now, or only the node's reserve while the heap's quarantine can provide it.
     public boolean lacks(HeapKind kind, long minBytes) {
         long min = NodeMemory.roundUp(minBytes);
-        return min > free(kind).longest() && (min > memory.longestFreeBytes() || sparesReserve(retiredBytes(kind)));
+        return min > free(kind).longest() && (min > longestGrowthBytes() || sparesReserve(retiredBytes(kind)));
     }
 
     /// Whether something waits for leases to end that will not be extended any more.
@@ -237,7 +248,7 @@ public final class NodeHeap {
         Allocation space = null;
         long size = Math.max(chunk, wanted);
         while (space == null && size >= min) {
-            space = memory.allocate(size, new Use.HeapChunk(this, kind));
+            space = memory.allocate(size, new Use.HeapChunk(this, kind), account);
             size = size == min ? 0 : Math.max(min, NodeMemory.roundUp(size / 2));
         }
         if (space != null) {
@@ -379,7 +390,7 @@ public final class NodeHeap {
 
     private List<HeapChunk> sparsest(HeapKind kind, double livePartMax, int countMax) {
         List<HeapChunk> ofKind = chunks.values().stream().filter(chunk -> chunk.kind == kind && !chunk.isDraining).toList();
-        return Compaction.choose(ofKind, livePartMax, memory.freeBytes() / 2, countMax);
+        return Compaction.choose(ofKind, livePartMax, Math.min(memory.freeBytes(), account.roomBytes()) / 2, countMax);
     }
 
     /// Allocates again from the draining chunks that still hold blocks.

@@ -81,9 +81,9 @@ public final class NodeMemory {
 
     /// Allocates zeroed memory.
     ///
-    /// @return the allocation, or `null` if there is no zeroed range so long
-    public @Nullable Allocation allocate(long lengthBytes, Allocation.Use use) {
-        if (lengthBytes > bytes()) {
+    /// @return the allocation, or `null` if there is no zeroed range so long, or the account has no room for it
+    public @Nullable Allocation allocate(long lengthBytes, Allocation.Use use, Account account) {
+        if (lengthBytes > bytes() || roundUp(lengthBytes) > account.roomBytes()) {
             return null;
         }
         long reserved = roundUp(lengthBytes);
@@ -91,7 +91,8 @@ public final class NodeMemory {
         if (offset < 0) {
             return null;
         }
-        Allocation allocation = new Allocation(offset, lengthBytes, use, chance);
+        Allocation allocation = new Allocation(offset, lengthBytes, use, account, chance);
+        account.charge(allocation, 1);
         allocations.put(offset, allocation);
         bytesByKind.merge(use.target().kind(), reserved, Long::sum);
         return allocation;
@@ -104,6 +105,7 @@ public final class NodeMemory {
         }
         long reserved = allocation.reservedBytes();
         bytesByKind.merge(allocation.use().target().kind(), -reserved, Long::sum);
+        allocation.account().charge(allocation, -1);
         freed.add(new Span(allocation.offset(), reserved));
         freedBytes += reserved;
     }

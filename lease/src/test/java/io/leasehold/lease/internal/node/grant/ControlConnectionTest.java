@@ -16,6 +16,7 @@ import io.leasehold.rdma.WorkCompletion;
 import java.lang.foreign.Arena;
 import java.time.Duration;
 import java.util.EnumSet;
+import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -34,7 +35,8 @@ final class ControlConnectionTest {
     private final Arena arena = Arena.ofShared();
     private final MemoryRegion buffer = domain.register(arena.allocate(ControlCodec.MESSAGE_BYTES), EnumSet.of(AccessFlag.LOCAL_WRITE));
     private final QueuePair peer = domain.createQueuePair(QueuePairOptions.of(received, received).withDepth(1, ANSWERS));
-    private final ControlConnection connection = new ControlConnection(1, new UUID(0, 1), _ -> { }, domain, completions);
+    private final ControlConnection connection =
+            new ControlConnection(1, new UUID(0, 1), Optional.empty(), _ -> { }, domain, completions);
     private final WorkCompletion completion = new WorkCompletion();
 
     ControlConnectionTest() {

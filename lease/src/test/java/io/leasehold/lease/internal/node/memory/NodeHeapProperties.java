@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.HeapKind;
+import io.leasehold.lease.Quota;
 import io.leasehold.lease.internal.node.memory.Allocation.Use;
 import io.leasehold.lease.internal.node.memory.FreeRanges.Span;
 import io.leasehold.lease.internal.protocol.ControlMessage.Range;
@@ -55,7 +56,7 @@ final class NodeHeapProperties {
         Random random = new Random(seed);
         try (Arena arena = Arena.ofConfined()) {
             NodeMemory memory = new NodeMemory(arena.allocate(1 << 20), new Random(7));
-            NodeHeap heap = Objects.requireNonNull(NodeHeap.create(1, "heap", 128, memory));
+            NodeHeap heap = Objects.requireNonNull(NodeHeap.create(1, "heap", 128, memory, new Account("", Quota.UNLIMITED)));
             Model model = new Model();
             long nextLease = 1;
             for (int step = 0; step < 300; step++) {
@@ -197,7 +198,7 @@ final class NodeHeapProperties {
     private static int stepsToReclaim(IntStream blocks, int number) {
         try (Arena arena = Arena.ofConfined()) {
             NodeMemory memory = new NodeMemory(arena.allocate(16 << 20), new Random(7));
-            NodeHeap heap = Objects.requireNonNull(NodeHeap.create(1, "heap", 64, memory));
+            NodeHeap heap = Objects.requireNonNull(NodeHeap.create(1, "heap", 64, memory, new Account("", Quota.UNLIMITED)));
             Span extent = Objects.requireNonNull(heap.allocate(HeapKind.DATA, 100_000 * GRANULE, 0));
             Allocation chunk = heap.spaces().getLast();
             leaseAll(chunk, 1);
@@ -227,7 +228,7 @@ final class NodeHeapProperties {
     void whereTheLeastLivesOnLeasesEndFirst() {
         try (Arena arena = Arena.ofConfined()) {
             NodeMemory memory = new NodeMemory(arena.allocate(4 << 20), new Random(7));
-            NodeHeap heap = Objects.requireNonNull(NodeHeap.create(1, "heap", 64, memory));
+            NodeHeap heap = Objects.requireNonNull(NodeHeap.create(1, "heap", 64, memory, new Account("", Quota.UNLIMITED)));
             int quarter = 64 << 10;
             for (int chunk = 1; chunk <= 3; chunk++) {
                 Span extent = Objects.requireNonNull(heap.allocate(HeapKind.DATA, 4 * quarter, 0));
@@ -246,7 +247,7 @@ final class NodeHeapProperties {
     void aLeaseHoldsUpOnlyWhatItCanSee() {
         try (Arena arena = Arena.ofConfined()) {
             NodeMemory memory = new NodeMemory(arena.allocate(1 << 20), new Random(1));
-            NodeHeap heap = Objects.requireNonNull(NodeHeap.create(1, "heap", 64, memory));
+            NodeHeap heap = Objects.requireNonNull(NodeHeap.create(1, "heap", 64, memory, new Account("", Quota.UNLIMITED)));
             long block = Objects.requireNonNull(heap.allocate(HeapKind.DATA, 4 * GRANULE, 0)).offset();
             Allocation chunk = heap.spaces().getLast();
             chunk.leaseBegins(1L, block, block + GRANULE);
@@ -271,7 +272,7 @@ final class NodeHeapProperties {
         try (Arena arena = Arena.ofConfined()) {
             int block = 4 << 10;
             NodeMemory memory = new NodeMemory(arena.allocate((256 << 10) + 64), new Random(1));
-            NodeHeap heap = Objects.requireNonNull(NodeHeap.create(1, "heap", 64, memory));
+            NodeHeap heap = Objects.requireNonNull(NodeHeap.create(1, "heap", 64, memory, new Account("", Quota.UNLIMITED)));
             Span used = Objects.requireNonNull(heap.allocate(HeapKind.DATA, 192 << 10, 256 << 10));
             assertThat(heap.retire(List.of(new Range(used.offset() + (192 << 10), 64 << 10)))).isNull();
             assertThat(heap.allocate(HeapKind.DATA, block, 4 * block)).extracting(Span::lengthBytes).isEqualTo((long) block);
@@ -287,7 +288,7 @@ final class NodeHeapProperties {
     void whatVeryManyCanSeeWaitsForAllOfThem() {
         try (Arena arena = Arena.ofConfined()) {
             NodeMemory memory = new NodeMemory(arena.allocate(1 << 20), new Random(1));
-            NodeHeap heap = Objects.requireNonNull(NodeHeap.create(1, "heap", 64, memory));
+            NodeHeap heap = Objects.requireNonNull(NodeHeap.create(1, "heap", 64, memory, new Account("", Quota.UNLIMITED)));
             long block = Objects.requireNonNull(heap.allocate(HeapKind.DATA, 4 * GRANULE, 0)).offset();
             Allocation chunk = heap.spaces().getLast();
             int count = 100;
@@ -334,7 +335,7 @@ final class NodeHeapProperties {
         try (Arena arena = Arena.ofConfined()) {
             int block = 4 << 10;
             NodeMemory memory = new NodeMemory(arena.allocate((512 << 10) + 64), new Random(1));
-            NodeHeap heap = Objects.requireNonNull(NodeHeap.create(1, "heap", 64, memory));
+            NodeHeap heap = Objects.requireNonNull(NodeHeap.create(1, "heap", 64, memory, new Account("", Quota.UNLIMITED)));
             Span index = Objects.requireNonNull(heap.allocate(HeapKind.INDEX, 256 << 10, 256 << 10));
             Span data = Objects.requireNonNull(heap.allocate(HeapKind.DATA, 256 << 10, 256 << 10));
             leaseAll(heap.spaces().getLast(), 1);
@@ -351,7 +352,7 @@ final class NodeHeapProperties {
             int block = 4 << 10;
             int chunk = 256 << 10;
             NodeMemory memory = new NodeMemory(arena.allocate(32L * chunk + 64), new Random(1));
-            NodeHeap heap = Objects.requireNonNull(NodeHeap.create(1, "heap", 64, memory));
+            NodeHeap heap = Objects.requireNonNull(NodeHeap.create(1, "heap", 64, memory, new Account("", Quota.UNLIMITED)));
             List<Span> chunks = Stream.generate(() -> heap.allocate(HeapKind.DATA, chunk, chunk)).limit(30).toList();
             assertThat(heap.retire(chunks.stream().map(span -> new Range(span.offset(), chunk / 4)).toList())).isNull();
             for (int i = 0; i < chunks.size(); i++) {

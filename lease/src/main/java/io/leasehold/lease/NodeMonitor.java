@@ -1,0 +1,20 @@
+package io.leasehold.lease;
+
+import java.net.InetSocketAddress;
+
+/// The HTTP server of `node --http`, which the module `leasehold-tools` provides.
+public interface NodeMonitor extends AutoCloseable {
+    /// Where it listens.
+    InetSocketAddress address();
+
+    @Override
+    void close();
+
+    /// What that module provides to [java.util.ServiceLoader].
+    interface Factory {
+        /// Starts to serve.
+        ///
+        /// @throws java.io.UncheckedIOException if it cannot listen at `address`
+        NodeMonitor start(MemoryNode node, NodeOptions options, NodeSettings settings, InetSocketAddress address);
+    }
+}

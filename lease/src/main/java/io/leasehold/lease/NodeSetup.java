@@ -1,0 +1,91 @@
+package io.leasehold.lease;
+
+import com.google.common.base.Preconditions;
+import io.leasehold.rdma.DeviceOptions;
+import io.leasehold.rdma.Tls;
+import io.leasehold.rdma.text.HostPort;
+import io.leasehold.rdma.text.TimeSpan;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+
+/// The limits, the security and the monitor that the command line of a node asks for. Each method throws [IllegalArgumentException] with a
+/// message that names the wrong option.
+///
+/// @param values of the options that [NodeArguments] does not read itself
+record NodeSetup(Map<NodeFlag, String> values) {
+    /// A control queue pair, one for calls, three for data, and those that replace them.
+    private static final int QUEUE_PAIRS_PER_SESSION = 16;
+
+    private <T> Optional<T> get(NodeFlag flag, Function<String, T> parser) {
+        try {
+            return Optional.ofNullable(values.get(flag)).map(parser);
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException(flag.option() + " " + e.getMessage(), e);
+        }
+    }
+
+    private static int count(String text) {
+        Preconditions.checkArgument(text.matches("\\d{1,9}"), "%s is no number", text);
+        return Integer.parseInt(text);
+    }
+
+    /// Applies the limits and terms, and sizes the device for them.
+    NodeOptions limited(NodeOptions usual) {
+        int sessions = get(NodeFlag.MAX_SESSIONS, NodeSetup::count).orElse(usual.maxSessions());
+        int leases = get(NodeFlag.MAX_LEASES, NodeSetup::count).orElse(usual.maxLeases());
+        NodeOptions options = usual.withLimits(sessions, leases,
+                        get(NodeFlag.MAX_LEASES_PER_SESSION, NodeSetup::count).orElse(Math.min(leases, usual.maxLeasesPerSession())))
+                .withTerms(get(NodeFlag.MAX_TERM, TimeSpan::parse).orElse(usual.maxTerm()),
+                        get(NodeFlag.SESSION_TERM, TimeSpan::parse).orElse(usual.sessionTerm()));
+        DeviceOptions device = usual.device();
+        return options.withDevice(device.withMaxWindows(Math.max(device.maxWindows(), 2 * Math.max(leases, 4 * sessions)))
+                .withMaxQueuePairs(Math.max(device.maxQueuePairs(), QUEUE_PAIRS_PER_SESSION * sessions)));
+    }
+
+    /// Reads the policy file.
+    AccessPolicy policy() {
+        return get(NodeFlag.POLICY, Path::of).<AccessPolicy>map(PolicyFile::read).orElse(AccessPolicy.ALLOW_ALL);
+    }
+
+    /// Checks what needs no file.
+    void check() {
+        for (NodeFlag flag : List.of(NodeFlag.TLS_KEY, NodeFlag.TLS_CA, NodeFlag.TOKENS)) {
+            Preconditions.checkArgument(!values.containsKey(flag) || values.containsKey(NodeFlag.TLS_CERT), "%s needs --tls-cert",
+                    flag.option());
+        }
+        Optional<?> _ = get(NodeFlag.ADVERTISE, HostPort::parse);
+        Optional<?> _ = http();
+    }
+
+    /// Reads the certificates and the tokens.
+    NodeSettings settings() {
+        NodeSettings.Builder settings = NodeSettings.builder();
+        get(NodeFlag.ADVERTISE, Function.identity()).ifPresent(settings::advertise);
+        get(NodeFlag.TLS_CERT, Path::of).ifPresent(chain -> {
+            Tls.Builder tls = Tls.builder().certificate(chain, get(NodeFlag.TLS_KEY, Path::of).orElse(chain));
+            get(NodeFlag.TLS_CA, Path::of).ifPresent(tls::trust);
+            get(NodeFlag.TOKENS, Path::of).ifPresent(tls::acceptTokens);
+            settings.tls(tls.build());
+        });
+        return settings.build();
+    }
+
+    Optional<InetSocketAddress> http() {
+        return get(NodeFlag.HTTP, text -> {
+            int colon = text.lastIndexOf(':');
+            int port = HostPort.parsePort(text.substring(colon + 1), 0);
+            return new InetSocketAddress(colon < 0 ? "127.0.0.1" : HostPort.requireHost(text.substring(0, colon)), port);
+        });
+    }
+
+    /// Whether only this host reaches a listener at `host`.
+    static boolean isLoopback(String host) {
+        InetAddress address = new InetSocketAddress(host, 0).getAddress();
+        return address != null && address.isLoopbackAddress();
+    }
+}

@@ -1,0 +1,141 @@
+package io.leasehold.lease;
+
+import com.google.common.base.Preconditions;
+import com.google.common.base.Splitter;
+import io.leasehold.rdma.text.ByteSize;
+import io.leasehold.rdma.text.WordFile;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/// The policy that a file states. It refuses whatever no line allows. Immutable.
+///
+/// ```
+/// ops     admin  *
+/// shop    write  orders/* stock
+/// *       read   public/*
+/// shop    quota  memory=512m sessions=20 leases=5000
+/// ```
+///
+/// `read` opens, reads and lists. `write` also creates and changes. `admin` also destroys, and on `leasehold/members` it changes the members
+/// of a cluster. In a name, `*` stands for any text; as a principal, it stands for all. A principal has the rights of all lines that match
+/// it, and its own quota, or else that of `*`. [AccessPolicy#NODE_PRINCIPAL] needs no line.
+public final class PolicyFile implements AccessPolicy {
+    private static final String ANY = "*";
+    private static final String RESERVED_PREFIX = "leasehold/";
+    private static final Set<AccessRight> READ_ONLY = Set.of(AccessRight.READ);
+
+    private final Map<String, List<Rule>> rules = new HashMap<>();
+    private final Map<String, Quota> quotas = new HashMap<>();
+
+    /// Each includes the earlier ones.
+    private enum Level { READ, WRITE, ADMIN }
+
+    /// @param parts the text between the stars of a pattern
+    private record Rule(Level level, List<String> parts) {
+        /// A regular expression could backtrack for long on a name that a client has chosen.
+        boolean matches(String name) {
+            if (parts.size() == 1 || !name.startsWith(parts.getFirst())) {
+                return parts.size() == 1 && name.equals(parts.getFirst());
+            }
+            int at = parts.getFirst().length();
+            for (String part : parts.subList(1, parts.size() - 1)) {
+                at = name.indexOf(part, at);
+                if (at < 0) {
+                    return false;
+                }
+                at += part.length();
+            }
+            return name.endsWith(parts.getLast()) && name.length() - parts.getLast().length() >= at;
+        }
+    }
+
+    private PolicyFile() {
+    }
+
+    /// Reads a file of up to 1 MiB.
+    ///
+    /// @throws IllegalArgumentException with file and line, if it is malformed
+    /// @throws java.io.UncheckedIOException if it cannot be read
+    public static PolicyFile read(Path file) {
+        PolicyFile policy = new PolicyFile();
+        WordFile.read(file, "lines such as `shop write orders/*`", policy::add);
+        return policy;
+    }
+
+    private void add(List<String> words) {
+        Preconditions.checkArgument(words.size() >= 3, "expected a principal, then read, write, admin or quota, and then what it applies to");
+        String principal = words.getFirst();
+        Preconditions.checkArgument(principal.equals(ANY) || !principal.contains(ANY), "a principal is a name, or * alone");
+        List<String> rest = words.subList(2, words.size());
+        switch (words.get(1).toLowerCase(Locale.ROOT)) {
+            case "read" -> allow(principal, Level.READ, rest);
+            case "write" -> allow(principal, Level.WRITE, rest);
+            case "admin" -> allow(principal, Level.ADMIN, rest);
+            case "quota" -> Preconditions.checkArgument(quotas.put(principal, quota(rest)) == null, "%s has a quota already", principal);
+            default -> throw new IllegalArgumentException("the second word must be read, write, admin or quota");
+        }
+    }
+
+    private void allow(String principal, Level level, List<String> patterns) {
+        for (String pattern : patterns) {
+            rules.computeIfAbsent(principal, _ -> new ArrayList<>()).add(new Rule(level, Splitter.on(ANY).splitToList(pattern)));
+        }
+    }
+
+    private static Quota quota(List<String> limits) {
+        Quota quota = Quota.UNLIMITED;
+        for (String limit : limits) {
+            int equals = limit.indexOf('=');
+            String value = limit.substring(equals + 1);
+            quota = switch (limit.substring(0, Math.max(0, equals)).toLowerCase(Locale.ROOT)) {
+                case "memory" -> new Quota(ByteSize.parse(value, Long.MAX_VALUE), quota.sessions(), quota.leases());
+                case "sessions" -> new Quota(quota.memoryBytes(), count(value), quota.leases());
+                case "leases" -> new Quota(quota.memoryBytes(), quota.sessions(), count(value));
+                default -> throw new IllegalArgumentException("'" + limit + "' is none of memory=SIZE, sessions=N and leases=N");
+            };
+        }
+        return quota;
+    }
+
+    private static int count(String text) {
+        Preconditions.checkArgument(text.matches("\\d{1,9}"), "'%s' is no number from 0 to 999999999", text);
+        return Integer.parseInt(text);
+    }
+
+    private Stream<Rule> rulesOf(String principal) {
+        return Stream.of(principal, ANY).flatMap(name -> rules.getOrDefault(name, List.of()).stream());
+    }
+
+    private boolean has(String principal, Level needed, Target target) {
+        String name = NameListing.programsName(target);
+        return rulesOf(principal).anyMatch(rule -> rule.level.compareTo(needed) >= 0 && rule.matches(name));
+    }
+
+    /// Any principal with a rule may allocate memory for its own session, within its quota.
+    @Override
+    public boolean allows(String principal, Target target, Set<AccessRight> rights) {
+        boolean isReserved = target.name().startsWith(RESERVED_PREFIX);
+        boolean onlyReads = rights.equals(READ_ONLY);
+        if (principal.equals(NODE_PRINCIPAL) && (isReserved || onlyReads)) {
+            return true;
+        }
+        return target.kind() == Kind.SESSION ? rulesOf(principal).findAny().isPresent()
+                : has(principal, onlyReads ? Level.READ : isReserved ? Level.ADMIN : Level.WRITE, target);
+    }
+
+    @Override
+    public boolean allowsDestroying(String principal, Target target) {
+        return has(principal, Level.ADMIN, target);
+    }
+
+    @Override
+    public Quota quota(String principal) {
+        return quotas.getOrDefault(principal, principal.equals(NODE_PRINCIPAL) ? Quota.UNLIMITED : quotas.getOrDefault(ANY, Quota.UNLIMITED));
+    }
+}
