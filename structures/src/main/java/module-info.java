@@ -8,6 +8,7 @@ module io.leasehold.structures {
     requires com.github.benmanes.caffeine;
     requires com.google.common;
     requires jdk.jfr;
+    requires static com.fasterxml.jackson.databind; // there when a program uses JacksonCodec
     requires static transitive org.jspecify;
     requires transitive io.leasehold.lease;
 

@@ -13,6 +13,7 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.lang.ArchCondition;
 import com.tngtech.archunit.lang.ConditionEvents;
 import com.tngtech.archunit.lang.SimpleConditionEvent;
+import io.leasehold.rdma.Tls;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -45,7 +46,7 @@ final class ArchitectureTest {
             "lease", List.of("time", "protocol", "call", "membership", "node.memory", "node.fabric", "node.grant", "node.call", "node",
                     "client.control", "client.data", "client.call"),
             "structures", List.of("memory", "value", "async", "events", "memory.leased", "handle", "replicated.protocol", "replicated",
-                    "map.layout", "map.state", "map.resize", "map", "queue.layout", "queue", "bytes", "counter", "provider"));
+                    "map.layout", "map.state", "map.resize", "map", "queue.layout", "queue", "bytes", "counter", "lock", "provider"));
 
     private static final JavaClasses CLASSES =
             new ClassFileImporter().withImportOption(new ImportOption.DoNotIncludeTests())
@@ -98,7 +99,8 @@ final class ArchitectureTest {
     @Test
     void structuresDoNotNameVerbs() {
         noClasses().that().resideInAPackage("io.leasehold.structures..")
-                .should().dependOnClassesThat().resideInAPackage("io.leasehold.rdma..")
+                .should().dependOnClassesThat(describe("are verbs, unlike the settings that a client passes on",
+                        type -> isIn(type, "io.leasehold.rdma") && !type.isEquivalentTo(Tls.class)))
                 .because("structures reach remote memory through leases only")
                 .check(CLASSES);
     }

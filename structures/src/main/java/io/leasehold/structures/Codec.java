@@ -1,6 +1,10 @@
 package io.leasehold.structures;
 
+import io.leasehold.structures.internal.handle.StructureCalls;
 import java.lang.foreign.MemorySegment;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
@@ -36,6 +40,40 @@ public interface Codec<T> {
     static <T> Codec<T> of(String name, BiConsumer<? super T, ? super CodecOutput> writer,
             Function<? super CodecInput, ? extends T> reader) {
         return new StandardCodecs.Composed<>(name, writer, reader);
+    }
+
+    /// A codec for a record, derived from its components. Equal records have equal bytes, so they can be keys.
+    ///
+    /// A component may be a primitive, a boxed one, a `String`, `UUID`, `BigInteger` or `BigDecimal`, a value of `java.time`, an enum,
+    /// a record, an array, or a `List`, `Set`, `Map` or `Optional` of these. It may be `null`, and so may an element. Records nest up to
+    /// 64 deep. Decoded collections are unmodifiable, and sets and maps do not keep their order.
+    ///
+    /// The codec's name is the record's simple name, and a digest of the names, types and order of all components. So a structure that was
+    /// stored with another shape is refused when it is opened. Enums may gain and reorder constants.
+    ///
+    /// @throws IllegalArgumentException naming the component that cannot be stored, or the package that its module must open
+    static <R extends Record> Codec<R> ofRecord(Class<R> type) {
+        return RecordForms.codecOf(type);
+    }
+
+    /// A codec for lists without `null`. Decoded lists are unmodifiable.
+    static <E> Codec<List<E>> listOf(Codec<E> elements) {
+        return Form.of(elements).list().toCodec();
+    }
+
+    /// A codec for sets without `null`. It sorts the elements by their bytes, so equal sets have equal bytes.
+    static <E> Codec<Set<E>> setOf(Codec<E> elements) {
+        return Form.of(elements).set().toCodec();
+    }
+
+    /// A codec for maps without `null`. It sorts the entries by their bytes, so equal maps have equal bytes.
+    static <K, V> Codec<Map<K, V>> mapOf(Codec<K> keys, Codec<V> values) {
+        return Form.of(keys).mapTo(Form.of(values)).toCodec();
+    }
+
+    /// A codec that passes the stored bytes of the codec `name` through, for tools that copy or show any structure.
+    static Codec<byte[]> raw(String name) {
+        return StructureCalls.rawCodec(name);
     }
 
     /// The name of the encoding, 1 to 60 bytes of UTF-8.

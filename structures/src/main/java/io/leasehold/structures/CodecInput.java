@@ -14,6 +14,8 @@ public final class CodecInput {
 
     private final MemorySegment from;
     private long position;
+    /// How many records are being read.
+    int depth;
 
     CodecInput(MemorySegment from) {
         this.from = from;
@@ -59,6 +61,12 @@ public final class CodecInput {
     /// Takes a length and a string of that many bytes of UTF-8.
     public String getString() {
         return new String(getBytes(), StandardCharsets.UTF_8);
+    }
+
+    byte[] getRest() {
+        byte[] rest = from.asSlice(position).toArray(ValueLayout.JAVA_BYTE);
+        position += rest.length;
+        return rest;
     }
 
     /// The number of bytes left.

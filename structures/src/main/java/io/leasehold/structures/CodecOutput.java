@@ -14,6 +14,8 @@ public final class CodecOutput {
     private byte[] bytes = new byte[64];
     private MemorySegment segment = MemorySegment.ofArray(bytes);
     private int size;
+    /// How many records are being written.
+    int depth;
 
     CodecOutput() {
     }
@@ -53,7 +55,21 @@ public final class CodecOutput {
 
     /// Puts a length of 4 bytes, then the bytes.
     public CodecOutput putBytes(byte[] value) {
-        putInt(value.length);
+        return putInt(value.length).putRaw(value);
+    }
+
+    /// An empty output for a part of this one's value.
+    CodecOutput nested() {
+        CodecOutput part = new CodecOutput();
+        part.depth = depth;
+        return part;
+    }
+
+    byte[] toBytes() {
+        return Arrays.copyOf(bytes, size);
+    }
+
+    CodecOutput putRaw(byte[] value) {
         reserve(value.length);
         System.arraycopy(value, 0, bytes, size, value.length);
         size += value.length;

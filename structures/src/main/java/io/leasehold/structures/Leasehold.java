@@ -9,11 +9,13 @@ import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
+import io.leasehold.rdma.Tls;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -103,6 +105,23 @@ public final class Leasehold implements AutoCloseable {
         return new MemoryBuilder(this, name, lengthBytes);
     }
 
+    /// Returns a handle of the lock `name`. Closing the client ends a hold on it.
+    public RemoteLock lock(String name) {
+        return RemoteLock.open(session, name);
+    }
+
+    /// The structures that the client may read, by name. It takes a few round trips for each.
+    ///
+    /// @throws UnsupportedOperationException if a node is of version 0.1.0, which cannot list them; [#describe] works there
+    public List<StructureInfo> list() {
+        return new Inventory(session).list();
+    }
+
+    /// What `name` stands for. A map, queue or counter comes before memory of the same name, and that before a lock.
+    public Optional<StructureInfo> describe(String name) {
+        return new Inventory(session).describe(Objects.requireNonNull(name, "name"));
+    }
+
     /// The members of the durable cluster.
     ///
     /// @throws IllegalArgumentException if the client's nodes are not durable
@@ -116,6 +135,27 @@ public final class Leasehold implements AutoCloseable {
     public void destroyMemory(String name) {
         if (!Replication.destroy(session, Spec.Kind.MEMORY, name)) {
             throw NoSuchNameException.of("there is no replicated memory '" + name + "'", null);
+        }
+    }
+
+    /// Destroys what [#list] or [#describe] has found, of any kind.
+    ///
+    /// @throws NoSuchNameException if it is gone
+    public void destroy(StructureInfo structure) {
+        String name = structure.name();
+        switch (structure.kind()) {
+            case MAP -> destroyMap(name);
+            case QUEUE -> destroyQueue(name);
+            case COUNTER -> destroyCounter(name);
+            case LOCK -> RemoteLock.destroy(session, name);
+            case MEMORY -> {
+                if (structure.replicas() > 0) {
+                    destroyMemory(name);
+                } else {
+                    session.successor(MapOptions.defaults().timeout()).freeNamed(name);
+                }
+            }
+            case OTHER -> session.successor(MapOptions.defaults().timeout()).destroyHeap(name);
         }
     }
 
@@ -181,6 +221,8 @@ public final class Leasehold implements AutoCloseable {
     public static final class Builder {
         private @Nullable Function<Builder, Leasehold> target;
         private SessionOptions options = SessionOptions.defaults();
+        private Tls tls = Tls.NONE;
+        private @Nullable String token;
         private @Nullable ConnectionListener listener;
 
         private Builder() {
@@ -197,7 +239,7 @@ public final class Leasehold implements AutoCloseable {
                 return this;
             }
             String node = CharMatcher.anyOf(",;").or(CharMatcher.whitespace()).trimFrom(nodes);
-            target = builder -> builder.watched(new Leasehold(Session.connect(node, builder.options), () -> { }), null);
+            target = builder -> builder.watched(new Leasehold(Session.connect(node, builder.options, builder.secured()), () -> { }), null);
             return this;
         }
 
@@ -209,7 +251,7 @@ public final class Leasehold implements AutoCloseable {
         }
 
         private Leasehold connectTo(Cluster cluster) {
-            return watched(new Leasehold(Session.connect(cluster, options), () -> { }), cluster);
+            return watched(new Leasehold(Session.connect(cluster, options, secured()), () -> { }), cluster);
         }
 
         /// Starts a node in this process, which ends with the client.
@@ -253,6 +295,22 @@ public final class Leasehold implements AutoCloseable {
             return options(options.withPrincipal(principal));
         }
 
+        /// Connects to other processes with TLS. A node that authenticates takes the principal from the certificate or the token.
+        public Builder tls(Tls settings) {
+            tls = Objects.requireNonNull(settings, "settings");
+            return this;
+        }
+
+        /// Presents a token to the nodes. Without [#tls], their certificates must come from an authority that the JDK trusts.
+        public Builder token(String secret) {
+            token = Objects.requireNonNull(secret, "secret");
+            return this;
+        }
+
+        private Tls secured() {
+            return token == null ? tls : tls.withToken(token);
+        }
+
         /// Reports the state of each node's connection. The client then stays connected to all nodes, also while it is idle.
         public Builder listener(ConnectionListener connectionListener) {
             listener = Objects.requireNonNull(connectionListener, "listener");
@@ -262,6 +320,7 @@ public final class Leasehold implements AutoCloseable {
         /// Connects.
         ///
         /// @throws io.leasehold.lease.NodeUnavailableException if no node can be reached
+        /// @throws io.leasehold.lease.AccessDeniedException if either side does not accept the other's certificate or token
         /// @throws IllegalStateException if the builder was not told where to connect
         public Leasehold connect() {
             if (target == null) {

@@ -5,6 +5,7 @@ import io.leasehold.structures.internal.map.Change;
 import io.leasehold.structures.internal.map.MapDriver;
 import io.leasehold.structures.internal.map.MapStore;
 import io.leasehold.structures.internal.value.Stored;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -66,6 +67,13 @@ public final class MapBatch<K, V> {
         return add(key, Change.Kind.SET, Objects.requireNonNull(value, "value"), lifeNanos);
     }
 
+    /// As [#set(Object, Object)], for a time.
+    ///
+    /// @param timeToLive 1 ms to [MapOptions#TIME_TO_LIVE_MAX], or zero for ever
+    public int set(K key, V value, Duration timeToLive) {
+        return add(key, Change.Kind.SET, Objects.requireNonNull(value, "value"), MapOptions.lifeNanos(timeToLive));
+    }
+
     /// Adds [RemoteHashMap#putIfAbsent(Object, Object)]; [#value(int)] has what it returns.
     ///
     /// @return its position
@@ -118,6 +126,11 @@ public final class MapBatch<K, V> {
     }
 
     /// @param name for messages
+    /// As [#execute()], but faster for many insertions, as [RemoteHashMap#putAll] is. A failure may leave any of the operations undone.
+    public void load() {
+        load("batch");
+    }
+
     void execute(String name) {
         execute(name, false);
     }

@@ -10,6 +10,7 @@ import io.leasehold.structures.internal.map.DirectMap;
 import io.leasehold.structures.internal.map.HotKeys;
 import io.leasehold.structures.internal.map.MapDriver;
 import io.leasehold.structures.internal.map.MapEngine;
+import io.leasehold.structures.internal.map.MapScan;
 import io.leasehold.structures.internal.map.MapStore;
 import io.leasehold.structures.internal.map.Remapping;
 import io.leasehold.structures.internal.map.ReplicatedMap;
@@ -33,6 +34,8 @@ import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.ObjIntConsumer;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// A hash map in the memory of a node, or of those of a cluster, shared by all processes that open it by its name, and reached with
@@ -408,6 +411,23 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, AutoClose
     @Override
     public void replaceAll(BiFunction<? super K, ? super V, ? extends V> function) {
         stored.replaceAll(Objects.requireNonNull(function, "function"));
+    }
+
+    /// An entry as a scan has read it.
+    ///
+    /// @param key the key
+    /// @param value the value
+    /// @param timeToLive how much longer it had to live then, rounded up to a millisecond; zero if it does not expire
+    /// @param <K> the keys
+    /// @param <V> the values
+    public record Scanned<K, V>(K key, V value, Duration timeToLive) {
+    }
+
+    /// The entries with their times to live. The stream is lazy, and weakly consistent like the iterators.
+    public Stream<Scanned<K, V>> scan() {
+        Supplier<List<MapScan.Found<K, V>>> groups = store.scan();
+        return Stream.iterate(groups.get(), group -> !group.isEmpty(), _ -> groups.get()).flatMap(List::stream).map(found -> new Scanned<>(
+                found.key().value(), found.value().value(), Duration.ofMillis(Math.ceilDiv(found.lifeNanos(), 1_000_000))));
     }
 
     /// Removes the entries that it meets on a walk through the map; those inserted meanwhile may stay.

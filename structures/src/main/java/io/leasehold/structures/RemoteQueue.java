@@ -1,6 +1,7 @@
 package io.leasehold.structures;
 
 import com.google.common.collect.Iterators;
+import com.google.common.collect.Streams;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.Session;
@@ -37,6 +38,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// A first-in-first-out queue in the memory of a node, or of those of a cluster, shared by any number of processes, each of which
@@ -493,6 +495,13 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
         requireOpen();
         Iterator<E> waiting = store.cursor();
         return returned.isEmpty() ? waiting : Iterators.concat(returned.iterator(), waiting);
+    }
+
+    /// The elements that wait, and those that consumers have received but not acknowledged, in the order in which they were put. The stream
+    /// is lazy, and weakly consistent like the iterator.
+    public Stream<E> scan() {
+        requireOpen();
+        return Streams.stream(store.cursor(shape.isAcknowledged()));
     }
 
     @Override

@@ -91,7 +91,7 @@ enum StructureKind {
     /// Applies `step` to a session that is open, and waits for one up to `timeout`.
     ///
     /// @param isIdempotent whether a step that is in doubt may run again
-    private static <T> T reconnecting(Session session, String name, Duration timeout, boolean isIdempotent, Function<Session, T> step) {
+    static <T> T reconnecting(Session session, String name, Duration timeout, boolean isIdempotent, Function<Session, T> step) {
         Outage outage = new Outage(name, timeout);
         while (true) {
             try {
@@ -167,17 +167,28 @@ enum StructureKind {
         return Arrays.stream(values()).filter(kind -> (kind.magic & KIND_MASK) == (firstWord & KIND_MASK)).findFirst().orElse(null);
     }
 
-    private long firstWord(RemoteHeap heap) {
-        if (heap.rootBytes() < Long.BYTES) {
-            return -1;
-        }
-        MemorySegment word = MemorySegment.ofArray(new byte[Long.BYTES]);
-        RetryBudget budget = new RetryBudget(SystemSources.NANOS, "destroying '" + heap.name() + "'", MapOptions.defaults().timeout());
+    /// The kind of the structure whose root begins with these bytes; `null` if it is none, or not finished.
+    static @Nullable StructureKind ofFinished(MemorySegment root) {
+        return root.byteSize() < Long.BYTES || SegmentLayout.word(root, 0) == 0 ? null : of(SegmentLayout.word(root, 0), root.byteSize());
+    }
+
+    private static long firstWord(RemoteHeap heap) {
+        return heap.rootBytes() < Long.BYTES ? -1 : SegmentLayout.word(readRoot(heap, Long.BYTES), 0);
+    }
+
+    /// The first bytes of a root. Its first word is read first, since a creator writes that last.
+    static MemorySegment readRoot(RemoteHeap heap, int bytes) {
+        LeaseTerms terms = LeaseTerms.PASSING;
+        MemorySegment root = MemorySegment.ofArray(new byte[bytes]);
+        RetryBudget budget = new RetryBudget(SystemSources.NANOS, "examining '" + heap.name() + "'", MapOptions.defaults().timeout());
         while (true) {
             Lease lease = heap.leaseChunk(heap.root(), Set.of(AccessRight.READ), terms.term(), terms.chunkLife());
             try (lease) {
-                lease.read(0, word);
-                return SegmentLayout.word(word, 0);
+                lease.read(0, root.asSlice(0, Math.min(bytes, Long.BYTES)));
+                if (bytes > Long.BYTES) {
+                    lease.read(Long.BYTES, root.asSlice(Long.BYTES));
+                }
+                return root;
             } catch (LeaseExpiredException | AccessDeniedException e) {
                 // This client was paused, or another one has destroyed the heap. The next grant tells which.
                 budget.retry("read the root", e);

@@ -41,7 +41,9 @@ public final class MapScan<K, V> {
     private static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG.withOrder(ByteOrder.LITTLE_ENDIAN);
 
     /// An entry as it was met.
-    public record Found<K, V>(Stored<K> key, Stored<V> value) {
+    ///
+    /// @param lifeNanos how much longer it lives; 0 if it does not expire
+    public record Found<K, V>(Stored<K> key, Stored<V> value, long lifeNanos) {
     }
 
     /// Keys that are still to be met: those whose hashes end in the `depth` bits `suffix`, from fingerprint `from` on.
@@ -244,7 +246,8 @@ public final class MapScan<K, V> {
         }
         Stored<K> stored = Stored.read(context.codecs().keys(), key);
         if (met.add(stored.content())) {
-            group.add(new Found<>(stored, Stored.read(context.codecs().values(), KeyValueBlock.value(block))));
+            group.add(new Found<>(stored, Stored.read(context.codecs().values(), KeyValueBlock.value(block)),
+                    context.expiry().lifeNanos(KeyValueBlock.expiry(block))));
         }
     }
 }

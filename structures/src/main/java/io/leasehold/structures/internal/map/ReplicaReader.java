@@ -164,8 +164,10 @@ public final class ReplicaReader {
                     try {
                         List<MapScan.Found<byte[], byte[]>> group = scan.next(from.table);
                         long timeMicros = from.originMicros + clock.getAsLong() / 1000;
-                        List<MapScan.Found<byte[], byte[]>> live =
-                                group.stream().filter(found -> !Row.isDue(found.value().value(), timeMicros)).toList();
+                        List<MapScan.Found<byte[], byte[]>> live = group.stream()
+                                .filter(found -> !Row.isDue(found.value().value(), timeMicros))
+                                .map(found -> new MapScan.Found<>(found.key(), found.value(),
+                                        Row.lifeNanos(found.value().value(), timeMicros))).toList();
                         if (group.isEmpty() || !live.isEmpty()) {
                             return live;
                         }

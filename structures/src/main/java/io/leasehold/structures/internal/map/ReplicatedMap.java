@@ -254,7 +254,7 @@ public final class ReplicatedMap<K, V> implements MapStore<K, V> {
                 List<MapScan.Found<byte[], byte[]>> group = scans.getFirst().get();
                 if (!group.isEmpty()) {
                     return group.stream().map(found -> new MapScan.Found<>(Stored.read(codecs.keys(), found.key().bytes()),
-                            Stored.read(codecs.values(), Row.value(found.value().value())))).toList();
+                            Stored.read(codecs.values(), Row.value(found.value().value())), found.lifeNanos())).toList();
                 }
                 scans.removeFirst();
             }

@@ -130,8 +130,8 @@ public final class DirectQueue<E> implements QueueStore<E> {
     }
 
     @Override
-    public Cursor<E> cursor() {
-        return new QueueIterator<>(calls);
+    public Cursor<E> cursor(boolean withClaimed) {
+        return new QueueIterator<>(calls, withClaimed);
     }
 
     @Override

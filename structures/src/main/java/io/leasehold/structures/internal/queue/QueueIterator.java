@@ -12,12 +12,14 @@ import org.jspecify.annotations.Nullable;
 /// every 64 elements. For one thread.
 public final class QueueIterator<E> implements QueueStore.Cursor<E> {
     private final Pinned<QueueEngine<E>> queue;
+    private final boolean withClaimed;
     private final ArrayDeque<QueueScan.Waiting<E>> ahead = new ArrayDeque<>();
     /// Where to look on; `null` at the end.
     private Segments.@Nullable Place next = new Segments.Place(0, 0);
     private QueueScan.@Nullable Waiting<E> last;
 
-    public QueueIterator(Calls<QueueEngine<E>> calls) {
+    public QueueIterator(Calls<QueueEngine<E>> calls, boolean withClaimed) {
+        this.withClaimed = withClaimed;
         queue = new Pinned<>(calls);
     }
 
@@ -25,7 +27,7 @@ public final class QueueIterator<E> implements QueueStore.Cursor<E> {
     public boolean hasNext() {
         while (ahead.isEmpty() && next != null) {
             Segments.Place from = next;
-            QueueScan.Found<E> found = queue.call(engine -> engine.scan().find(from));
+            QueueScan.Found<E> found = queue.call(engine -> engine.scan().find(from, withClaimed));
             ahead.addAll(found.elements());
             next = found.next();
         }

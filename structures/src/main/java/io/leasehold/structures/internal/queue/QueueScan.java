@@ -116,7 +116,7 @@ public final class QueueScan<E> {
                 if (place == null) {
                     return null;
                 }
-                List<Waiting<E>> found = elements(access, List.of(place));
+                List<Waiting<E>> found = elements(access, List.of(place), false);
                 if (!found.isEmpty()) {
                     return found.getFirst().element().value();
                 }
@@ -161,7 +161,7 @@ public final class QueueScan<E> {
     /// wait. About three round trips.
     ///
     /// @param from in segment 0 for the first time
-    Found<E> find(Segments.Place from) {
+    Found<E> find(Segments.Place from, boolean withClaimed) {
         return look("iterating", (access, _) -> {
             Segments.Place first = begin(access);
             // An element of the same segment before `from` was returned already, or came back since.
@@ -169,21 +169,21 @@ public final class QueueScan<E> {
             SlotPage page = page(access, at);
             List<ElementPlace> places = new ArrayList<>();
             long bytes = 0;
-            for (int i : page.waiting(at.position()).stream().toArray()) {
+            for (int i : page.waiting(at.position(), withClaimed).stream().toArray()) {
                 ElementPlace place = page.place(i);
                 bytes += places.isEmpty() || place.index() == 0 ? QueueSlot.lengthBytes(place.run()) : 0;
                 if (!places.isEmpty() && (places.size() == HELD_MAX || bytes > Taking.READ_BYTES_MAX)) {
-                    return new Found<>(elements(access, places), new Segments.Place(page.segment, i));
+                    return new Found<>(elements(access, places, withClaimed), new Segments.Place(page.segment, i));
                 }
                 places.add(place);
             }
             Segments.Place behind = behind(access, page, at);
-            return new Found<>(places.isEmpty() ? List.of() : elements(access, places), behind);
+            return new Found<>(places.isEmpty() ? List.of() : elements(access, places, withClaimed), behind);
         });
     }
 
     /// The elements at `places`, which are of one segment and in order, without those that were taken meanwhile; one round trip.
-    private List<Waiting<E>> elements(Access access, List<ElementPlace> places) {
+    private List<Waiting<E>> elements(Access access, List<ElementPlace> places, boolean withClaimed) {
         int[] reads = new int[places.size()];
         for (int i = 0; i < reads.length; i++) {
             ElementPlace place = places.get(i);
@@ -196,7 +196,7 @@ public final class QueueScan<E> {
         int end = places.getLast().position() + 1;
         int slots = segments.addSlots(access, segment, start, end);
         access.execute();
-        BitSet waiting = new SlotPage(segment, start, end, access.data(slots)).waiting(places.getFirst().position());
+        BitSet waiting = new SlotPage(segment, start, end, access.data(slots)).waiting(places.getFirst().position(), withClaimed);
         List<Waiting<E>> elements = new ArrayList<>(reads.length);
         for (int i = 0; i < reads.length; i++) {
             ElementPlace place = places.get(i);

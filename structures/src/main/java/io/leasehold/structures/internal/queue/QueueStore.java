@@ -42,7 +42,12 @@ public interface QueueStore<E> {
 
     boolean isEmpty();
 
-    Cursor<E> cursor();
+    default Cursor<E> cursor() {
+        return cursor(false);
+    }
+
+    /// @param withClaimed whether it also meets the elements that consumers have received and not acknowledged
+    Cursor<E> cursor(boolean withClaimed);
 
     void close();
 

@@ -192,7 +192,7 @@ public final class ReplicatedQueue<E> implements QueueStore<E> {
     }
 
     @Override
-    public Cursor<E> cursor() {
+    public Cursor<E> cursor(boolean withClaimed) {
         return new Cursor<>() {
             private final Deque<Answer.Element> ahead = new ArrayDeque<>();
             private long last = -1;
@@ -202,7 +202,8 @@ public final class ReplicatedQueue<E> implements QueueStore<E> {
             @Override
             public boolean hasNext() {
                 if (ahead.isEmpty() && !isAtEnd) {
-                    Answer.Elements page = elements("iteration", new Operation.Browse(last, PAGE_ELEMENTS), true);
+                    Answer.Elements page = elements("iteration", withClaimed ? new Operation.BrowseAll(last, PAGE_ELEMENTS)
+                            : new Operation.Browse(last, PAGE_ELEMENTS), true);
                     ahead.addAll(page.elements());
                     isAtEnd = page.isLast();
                 }

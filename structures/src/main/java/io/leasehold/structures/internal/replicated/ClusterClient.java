@@ -173,7 +173,8 @@ public final class ClusterClient {
             case Answer.Missing(String detail) -> throw NoSuchNameException.of(deadline.what() + ": " + detail, null);
             case Answer.Invalid(String detail) -> throw new IllegalArgumentException(detail);
             case Answer.Full _ -> throw CapacityException.of(deadline.what() + ": replicated structures may fill half of a node's memory,"
-                    + " and a node that holds this one has reached that; remove data, or start the nodes with more --memory");
+                    + " and a node that holds this one has reached that, or the principal its quota; remove data, or start the"
+                    + " nodes with more --memory");
             default -> expected.cast(answer);
         };
     }

@@ -14,6 +14,7 @@ import java.lang.foreign.ValueLayout;
 import java.math.RoundingMode;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.OptionalInt;
 
 /// The root of a map: what it is, how many entries it has, and the directory of its subtables.
@@ -109,6 +110,11 @@ public record MapRoot(long address, int seed, SubtableShape shape, int rootDepth
             return new MapRoot(memory.root(), header.get(INT, SEED_OFFSET), new SubtableShape(header.get(INT, SHAPE_OFFSET)), rootDepth,
                     Math.max(rootDepth, header.get(INT, MAX_DEPTH_OFFSET)));
         }
+    }
+
+    /// The names of the codecs of keys and values in the first bytes of a root.
+    public static List<String> codecNames(MemorySegment header) {
+        return List.of(name(header, KEY_CODEC_OFFSET), name(header, VALUE_CODEC_OFFSET));
     }
 
     public long counterAddress(int counter) {

@@ -61,6 +61,11 @@ public final class ExpiryClock {
         return instant == NEVER ? 1 : instant;
     }
 
+    /// The inverse of [#instant], for an entry that has not expired.
+    public long lifeNanos(long instant) {
+        return instant == NEVER ? 0 : Math.max(1, instant - now());
+    }
+
     /// Whether an entry that expires at `instant` has.
     public boolean isPast(long instant) {
         if (instant == NEVER) {

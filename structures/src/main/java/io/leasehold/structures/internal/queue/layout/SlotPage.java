@@ -94,6 +94,11 @@ public final class SlotPage {
     /// The positions from `from` on whose elements wait. Nothing counts behind the first position where nothing had been put when
     /// it was read: what was found there was put later than that.
     public BitSet waiting(int from) {
+        return waiting(from, false);
+    }
+
+    /// As [#waiting(int)], and with those that a consumer has claimed but not acknowledged if `withClaimed`.
+    public BitSet waiting(int from, boolean withClaimed) {
         BitSet waiting = new BitSet();
         int gone = start;
         int vacant = firstVacantAnywhere(from);
@@ -102,7 +107,7 @@ public final class SlotPage {
             if (QueueSlot.state(hold) == QueueSlot.TAKEN) {
                 gone = Math.max(gone, i + QueueSlot.holdCount(hold));
             }
-            waiting.set(i, i >= from && i >= gone && QueueSlot.isWaiting(hold));
+            waiting.set(i, i >= from && i >= gone && (withClaimed || QueueSlot.isWaiting(hold)));
         }
         return waiting;
     }

@@ -26,7 +26,7 @@ public sealed interface Operation {
     /// Whether it changes nothing, so that it may run twice.
     default boolean isQuery() {
         return switch (this) {
-            case Find _, Count _, Read _, Browse _ -> true;
+            case Find _, Count _, Read _, Browse _, BrowseAll _ -> true;
             case Edits(List<Edit> edits) -> edits.stream().allMatch(edit -> edit.action() == Edit.Action.KEEP);
             default -> false;
         };
@@ -110,6 +110,10 @@ public sealed interface Operation {
     record Browse(long after, int most) implements Operation {
     }
 
+    /// As [Browse], with the elements that are claimed.
+    record BrowseAll(long after, int most) implements Operation {
+    }
+
     /// Removes a waiting element: `Value`, 1 if it was there.
     record Remove(long id) implements Operation {
     }
@@ -151,6 +155,7 @@ public sealed interface Operation {
             case 27 -> new Acknowledge(in.i64(), batch(in, Decoder::i64));
             case 28 -> new Release(in.i64(), in.i64());
             case 29 -> new Renew(in.i64(), in.i64());
+            case 30 -> new BrowseAll(in.i64(), in.i32());
             default -> throw Decoder.unknown("operation", code);
         };
     }
@@ -190,6 +195,7 @@ public sealed interface Operation {
             case Put put -> out.u8(23).list(put.elements, Encoder::bytes);
             case Take take -> out.u8(24).i32(take.most);
             case Browse browse -> out.u8(25).i64(browse.after).i32(browse.most);
+            case BrowseAll browse -> out.u8(30).i64(browse.after).i32(browse.most);
             case Remove remove -> out.u8(26).i64(remove.id);
             case Acknowledge acknowledge -> out.u8(27).i64(acknowledge.receipt).list(acknowledge.ids, Encoder::i64);
             case Release release -> out.u8(28).i64(release.receipt).i64(release.id);

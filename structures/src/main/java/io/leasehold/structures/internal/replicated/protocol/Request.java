@@ -29,6 +29,10 @@ public record Request(long cluster, int group, Body body) {
     public record Describe() implements Body {
     }
 
+    /// Asks the leader of the catalogue for the next structures by name that the caller may read: `Data`, a list of [Structure].
+    public record Names(String after) implements Body {
+    }
+
     /// Carries a message between the replicas of a group: `Data`.
     @SuppressWarnings("ArrayRecordComponent") // It is not copied, and no code compares requests.
     public record Raft(int method, byte[] message) implements Body {
@@ -52,6 +56,7 @@ public record Request(long cluster, int group, Body body) {
             case 3 -> new Await(in.i32(), in.bool());
             case 4 -> new Describe();
             case 5 -> new Raft(in.u8(), in.bytes());
+            case 6 -> new Names(in.text());
             default -> throw Decoder.unknown("request", code);
         };
     }
@@ -64,6 +69,7 @@ public record Request(long cluster, int group, Body body) {
             case Await await -> out.u8(3).i32(await.slot).bool(await.forRoom);
             case Describe _ -> out.u8(4);
             case Raft raft -> out.u8(5).u8(raft.method).bytes(raft.message);
+            case Names names -> out.u8(6).text(names.after);
         }
         return out.toBytes();
     }

@@ -27,6 +27,11 @@ public final class Row {
         return expiry != 0 && expiry <= timeMicros;
     }
 
+    /// How much longer a row lives that is not due; 0 if it does not expire.
+    public static long lifeNanos(byte[] row, long timeMicros) {
+        return expiryMicros(row) == 0 ? 0 : (expiryMicros(row) - timeMicros) * 1000;
+    }
+
     /// A view of the value.
     public static MemorySegment value(byte[] row) {
         return MemorySegment.ofArray(row).asSlice(HEADER_BYTES);

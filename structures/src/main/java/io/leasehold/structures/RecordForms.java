@@ -1,0 +1,186 @@
+package io.leasehold.structures;
+
+import com.google.common.base.Preconditions;
+import com.google.common.base.Throwables;
+import com.google.common.collect.Maps;
+import com.google.common.reflect.TypeToken;
+import java.lang.reflect.AccessibleObject;
+import java.lang.reflect.Array;
+import java.lang.reflect.Constructor;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.lang.reflect.RecordComponent;
+import java.lang.reflect.Type;
+import java.lang.reflect.TypeVariable;
+import java.lang.reflect.WildcardType;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.StringJoiner;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Derives the form of a record from the types of its components. Not thread-safe; the forms are.
+final class RecordForms {
+    /// Records nest no deeper, in a value or in a type.
+    static final int DEPTH_MAX = 64;
+
+    /// The records whose forms are being derived, the outermost first. A component may refer to any of them.
+    private final List<Enclosing> enclosing = new ArrayList<>();
+
+    private record Enclosing(TypeToken<?> type, AtomicReference<@Nullable Form> form) {
+        Form finished() {
+            return Objects.requireNonNull(form.get());
+        }
+    }
+
+    private RecordForms() {
+    }
+
+    static <R extends Record> Codec<R> codecOf(Class<R> type) {
+        Preconditions.checkArgument(type.isRecord(), "%s is no record", type.getName());
+        Form form = new RecordForms().record(TypeToken.of(type));
+        return form.toCodec(form.digestName(type.getSimpleName()));
+    }
+
+    private Form of(TypeToken<?> type, String place) {
+        Class<?> raw = type.getRawType();
+        Form scalar = ScalarForms.of(raw);
+        if (scalar != null) {
+            return raw.isPrimitive() ? scalar : scalar.nullable();
+        }
+        if (raw.isEnum()) {
+            return constant(raw).nullable();
+        }
+        if (raw.isRecord()) {
+            return record(type).nullable();
+        }
+        if (raw.isArray()) {
+            return array(raw.componentType(), of(Objects.requireNonNull(type.getComponentType()), place)).nullable();
+        }
+        if (raw == List.class || raw == Set.class) {
+            Form element = argument(type, 0, place);
+            return (raw == List.class ? element.list() : element.set()).nullable();
+        }
+        if (raw == Map.class) {
+            return argument(type, 0, place).mapTo(argument(type, 1, place)).nullable();
+        }
+        Preconditions.checkArgument(raw == Optional.class, "%s has the type %s, which Codec.ofRecord cannot store. It takes primitives,"
+                + " strings, numbers, UUIDs, java.time, enums, records, arrays, List, Set, Map and Optional", place, type);
+        Form value = argument(type, 0, place);
+        return Form.of("optional<" + value.shape() + ">", Optional.class, (optional, out) -> value.writer().accept(orNull(optional), out),
+                in -> Optional.ofNullable(value.reader().apply(in))).nullable();
+    }
+
+    private static @Nullable Object orNull(Optional<?> optional) {
+        return optional.orElse(null);
+    }
+
+    private Form argument(TypeToken<?> type, int position, String place) {
+        Type argument = type.resolveType(type.getRawType().getTypeParameters()[position]).getType();
+        Preconditions.checkArgument(!(argument instanceof TypeVariable<?> || argument instanceof WildcardType),
+                "%s has the type %s, which must say exactly what it holds", place, type);
+        return of(TypeToken.of(argument), place);
+    }
+
+    /// By name, so constants may be added and reordered.
+    private static Form constant(Class<?> type) {
+        Map<String, ? extends Enum<?>> byName = Maps.uniqueIndex(
+                Stream.of(type.getEnumConstants()).<Enum<?>>map(one -> (Enum<?>) one).toList(), Enum::name);
+        return Form.of("enum " + type.getSimpleName(), Object.class, (value, out) -> out.putString(((Enum<?>) type.cast(value)).name()),
+                in -> {
+                    String name = ScalarForms.getText(in);
+                    Preconditions.checkArgument(byName.containsKey(name), "%s has no constant %s", type.getName(), name);
+                    return Objects.requireNonNull(byName.get(name));
+                });
+    }
+
+    private static Form array(Class<?> component, Form element) {
+        Form list = element.list();
+        return Form.of(element.shape() + "[]", Object.class, (array, out) -> list.writer()
+                .accept(IntStream.range(0, Array.getLength(array)).mapToObj(i -> Array.get(array, i)).toList(), out), in -> {
+                    List<?> elements = (List<?>) Objects.requireNonNull(list.reader().apply(in));
+                    Object array = Array.newInstance(component, elements.size());
+                    IntStream.range(0, elements.size()).forEach(i -> Array.set(array, i, elements.get(i)));
+                    return array;
+                });
+    }
+
+    private Form record(TypeToken<?> type) {
+        for (int depth = 0; depth < enclosing.size(); depth++) {
+            Enclosing outer = enclosing.get(depth);
+            if (outer.type.equals(type)) {
+                return new Form("^" + depth, (value, out) -> outer.finished().writer().accept(value, out),
+                        in -> outer.finished().reader().apply(in));
+            }
+        }
+        Preconditions.checkArgument(enclosing.size() < DEPTH_MAX, "the records in %s nest deeper than %s", type.getRawType(), DEPTH_MAX);
+        enclosing.add(new Enclosing(type, new AtomicReference<>()));
+        Class<?> raw = type.getRawType();
+        StringJoiner shape = new StringJoiner(",", "{", "}");
+        List<Method> accessors = new ArrayList<>();
+        List<Form> parts = new ArrayList<>();
+        for (RecordComponent component : raw.getRecordComponents()) {
+            accessors.add(opened(component.getAccessor(), raw));
+            parts.add(of(type.resolveType(component.getGenericType()), raw.getSimpleName() + "." + component.getName()));
+            shape.add(component.getName() + ":" + parts.getLast().shape());
+        }
+        Constructor<?> canonical = opened(canonicalConstructor(raw), raw);
+        Form form = Form.of(shape.toString(), Object.class, (value, out) -> write(value, accessors, parts, out),
+                in -> read(canonical, parts, in));
+        enclosing.removeLast().form.set(form);
+        return form;
+    }
+
+    private static Constructor<?> canonicalConstructor(Class<?> type) {
+        try {
+            return type.getDeclaredConstructor(Stream.of(type.getRecordComponents()).map(RecordComponent::getType).toArray(Class<?>[]::new));
+        } catch (NoSuchMethodException e) {
+            throw new AssertionError("every record has a canonical constructor", e);
+        }
+    }
+
+    private static <T extends AccessibleObject> T opened(T member, Class<?> type) {
+        Preconditions.checkArgument(member.trySetAccessible(), "%s is not accessible; add `opens %s to io.leasehold.structures;` to its"
+                + " module", type.getName(), type.getPackageName());
+        return member;
+    }
+
+    private static void write(Object value, List<Method> accessors, List<Form> parts, CodecOutput out) {
+        Preconditions.checkArgument(++out.depth <= DEPTH_MAX, "the value has records nested deeper than %s", DEPTH_MAX);
+        try {
+            for (int i = 0; i < parts.size(); i++) {
+                parts.get(i).writer().accept(accessors.get(i).invoke(value), out);
+            }
+        } catch (ReflectiveOperationException e) {
+            throw unwrapped(e);
+        }
+        out.depth--;
+    }
+
+    private static Object read(Constructor<?> canonical, List<Form> parts, CodecInput in) {
+        Preconditions.checkArgument(++in.depth <= DEPTH_MAX, "records are nested deeper than %s", DEPTH_MAX);
+        @Nullable Object[] components = new Object[parts.size()];
+        for (int i = 0; i < components.length; i++) {
+            components[i] = parts.get(i).reader().apply(in);
+        }
+        in.depth--;
+        try {
+            return canonical.newInstance(components);
+        } catch (ReflectiveOperationException e) {
+            throw unwrapped(e);
+        }
+    }
+
+    private static RuntimeException unwrapped(ReflectiveOperationException failure) {
+        if (failure instanceof InvocationTargetException thrown) {
+            Throwables.throwIfUnchecked(thrown.getTargetException());
+        }
+        return new IllegalStateException(failure);
+    }
+}

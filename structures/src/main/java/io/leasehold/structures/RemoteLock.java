@@ -1,0 +1,210 @@
+package io.leasehold.structures;
+
+import com.google.common.base.Preconditions;
+import io.leasehold.lease.LeaseExpiredException;
+import io.leasehold.lease.Session;
+import io.leasehold.structures.internal.lock.Tenure;
+import io.leasehold.structures.internal.memory.Durations;
+import io.leasehold.structures.internal.memory.leased.SystemSources;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/// A reentrant lock that processes share by its name. Its holder has an exclusive lease, which the client renews for as long as it holds
+/// the lock. Thread-safe.
+///
+/// ```java
+/// RemoteLock lock = client.lock("report");
+/// lock.lock();
+/// try {
+///     storage.write(report, lock.token());
+/// } finally {
+///     lock.unlock();
+/// }
+/// ```
+///
+/// **A holder can lose the lock**: when it is paused or cut off for about 3 s, or when the node restarts. Another client may then have it
+/// before the holder notices. So pass the [#token] to whatever the lock protects, and have that refuse a lower token than it has seen.
+///
+/// The lock is not replicated and not strictly fair. A method that needs the node waits up to 10 s for an unreachable one, and then throws
+/// [io.leasehold.lease.NodeUnavailableException]. Two handles of one name exclude each other, even in one thread.
+public final class RemoteLock implements Lock {
+    /// The lock `NAME` is the named memory `lock/NAME`, also for a node's policy.
+    static final String PREFIX = "lock/";
+    static final long BYTES = Tenure.BYTES;
+    private static final Duration OUTAGE = MapOptions.defaults().timeout();
+
+    private final Session session;
+    private final String name;
+    private final LongSupplier clock;
+    private final InstantSource wallClock;
+    /// The threads of this handle wait here, so that one of them at most asks the node.
+    private final ReentrantLock local = new ReentrantLock(true);
+    private volatile @Nullable Tenure tenure;
+
+    RemoteLock(Session session, String name, LongSupplier clock, InstantSource wallClock) {
+        this.session = session;
+        this.name = name;
+        this.clock = clock;
+        this.wallClock = wallClock;
+    }
+
+    /// Returns a handle of the lock `name`, without asking the node. The first holder creates the lock.
+    public static RemoteLock open(Session session, String name) {
+        Preconditions.checkArgument(!name.isEmpty(), "the name of a lock is empty");
+        return new RemoteLock(Objects.requireNonNull(session, "session"), name, SystemSources.NANOS, InstantSource.system());
+    }
+
+    /// Frees the few bytes of a lock. A holder loses it, and the next one creates it anew.
+    ///
+    /// @throws io.leasehold.lease.NoSuchNameException if there is none
+    public static void destroy(Session session, String name) {
+        session.successor(OUTAGE).freeNamed(PREFIX + name);
+    }
+
+    /// The name under which the lock was opened.
+    public String name() {
+        return name;
+    }
+
+    @Override
+    public void lock() {
+        local.lock();
+        acquire(Long.MAX_VALUE, false);
+    }
+
+    @Override
+    public void lockInterruptibly() throws InterruptedException {
+        local.lockInterruptibly();
+        if (!acquire(Long.MAX_VALUE, true)) {
+            throw interruption();
+        }
+    }
+
+    @Override
+    public boolean tryLock() {
+        return local.tryLock() && acquire(0, false);
+    }
+
+    @Override
+    public boolean tryLock(long time, TimeUnit unit) throws InterruptedException {
+        long startNanos = clock.getAsLong();
+        if (!local.tryLock(time, unit)) {
+            return false;
+        }
+        boolean isAcquired = acquire(Durations.nanos(time, unit) - (clock.getAsLong() - startNanos), true);
+        if (!isAcquired && Thread.currentThread().isInterrupted()) {
+            throw interruption();
+        }
+        return isAcquired;
+    }
+
+    private InterruptedException interruption() {
+        boolean _ = Thread.interrupted();
+        return new InterruptedException("interrupted while waiting for lock '" + name + "'");
+    }
+
+    /// The caller has just taken the local lock, and keeps that only if this returns true.
+    private boolean acquire(long timeoutNanos, boolean isInterruptible) {
+        boolean isAcquired = false;
+        try {
+            isAcquired = local.getHoldCount() > 1 ? requireKept() : await(timeoutNanos, isInterruptible);
+            return isAcquired;
+        } finally {
+            if (!isAcquired) {
+                local.unlock();
+            }
+        }
+    }
+
+    private boolean await(long timeoutNanos, boolean isInterruptible) {
+        long startNanos = clock.getAsLong();
+        do {
+            Duration left = Duration.ofNanos(Math.max(0, timeoutNanos - (clock.getAsLong() - startNanos)));
+            Optional<Tenure> begun = StructureKind.reconnecting(session, name, OUTAGE, true,
+                    now -> Tenure.begin(now, PREFIX + name, left, wallClock));
+            if (begun.isPresent()) {
+                tenure = begun.get();
+                return true;
+            }
+        } while (clock.getAsLong() - startNanos < timeoutNanos && !(isInterruptible && Thread.currentThread().isInterrupted()));
+        return false;
+    }
+
+    private Tenure own() {
+        Tenure current = tenure;
+        if (current == null || !local.isHeldByCurrentThread()) {
+            throw new IllegalMonitorStateException("this thread has not acquired lock '" + name + "'");
+        }
+        return current;
+    }
+
+    private boolean requireKept() {
+        if (!own().isKept()) {
+            throw loss();
+        }
+        return true;
+    }
+
+    private LeaseExpiredException loss() {
+        return LeaseExpiredException.of("lock '" + name + "' was lost, and another client may have held it since", null);
+    }
+
+    /// The fencing token of this thread's hold, which is greater than that of each earlier holder. After a restart of the node or a
+    /// [#destroy], that rests on the clients' wall clocks: a token is at least the time of its hold in microseconds.
+    ///
+    /// @throws IllegalMonitorStateException if this thread has not acquired the lock
+    public long token() {
+        return own().token();
+    }
+
+    /// Whether this thread has acquired the lock, and has not lost it by the client's clock.
+    public boolean isHeldByCurrentThread() {
+        return local.isHeldByCurrentThread() && own().isKept();
+    }
+
+    /// Completes when the client notices that this thread's hold is lost. It never does if the thread unlocks first.
+    ///
+    /// @throws IllegalMonitorStateException if this thread has not acquired the lock
+    public CompletableFuture<Void> whenLost() {
+        return own().whenLost();
+    }
+
+    /// Ends one hold, also if it throws [LeaseExpiredException].
+    ///
+    /// @throws LeaseExpiredException if the last hold ends, and the lock was lost during it
+    /// @throws IllegalMonitorStateException if this thread has not acquired the lock
+    @Override
+    public void unlock() {
+        Tenure current = own();
+        try {
+            if (local.getHoldCount() == 1) {
+                tenure = null;
+                if (!current.end()) {
+                    throw loss();
+                }
+            }
+        } finally {
+            local.unlock();
+        }
+    }
+
+    /// A remote lock has no conditions; wait on a [RemoteQueue] instead.
+    @Override
+    public Condition newCondition() {
+        throw new UnsupportedOperationException("a remote lock has no conditions");
+    }
+
+    @Override
+    public String toString() {
+        return "lock '" + name + "'";
+    }
+}

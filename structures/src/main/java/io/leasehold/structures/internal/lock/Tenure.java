@@ -1,0 +1,180 @@
+package io.leasehold.structures.internal.lock;
+
+import com.google.common.collect.Comparators;
+import io.leasehold.lease.Lease;
+import io.leasehold.lease.LeaseConflictException;
+import io.leasehold.lease.LeaseException;
+import io.leasehold.lease.LeaseExpiredException;
+import io.leasehold.lease.LeaseRequest;
+import io.leasehold.lease.NamedMemory;
+import io.leasehold.lease.NoSuchNameException;
+import io.leasehold.lease.Session;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.temporal.ChronoUnit;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+
+/// One client's hold on a lock, from its acquisition to its release or loss. Thread-safe.
+///
+/// No lease outlives the node's longest term, and between two leases on one range a waiting client would get its turn. So a lock has two
+/// cells. A client needs both at once to begin, and then keeps one. From time to time it leases the other before it gives that one up.
+/// The first cell holds the latest token.
+public final class Tenure {
+    private static final int CELL_BYTES = 64;
+    public static final long BYTES = 2L * CELL_BYTES;
+    /// The lock of a client that has died is free after so long.
+    private static final Duration TERM = Duration.ofSeconds(3);
+    private static final Duration LIFE = Duration.ofSeconds(60);
+    /// A waiter may have the free cell for so long, and looks for an interrupt as often.
+    private static final Duration WAIT = Duration.ofMillis(250);
+    private static final int CHANGES_PER_LIFE = 4;
+
+    private final Cells cells;
+    private final long token;
+    private final CountDownLatch over = new CountDownLatch(1);
+    private final CompletableFuture<Void> lost = new CompletableFuture<>();
+    // Guarded by this.
+    private Lease lease;
+
+    /// @param life the longest that the node lets a lease live
+    private record Cells(Session session, NamedMemory memory, Duration life) {
+        Duration period() {
+            return life.dividedBy(CHANGES_PER_LIFE);
+        }
+
+        Lease lease(int cell, Duration wait) {
+            return session.acquire(memory, LeaseRequest.write(memory.address().plus((long) cell * CELL_BYTES), CELL_BYTES,
+                    Comparators.min(TERM, period())).withMaxLife(life).withPatience(wait).autoExtended());
+        }
+    }
+
+    private Tenure(Cells cells, Lease lease, long token) {
+        this.cells = cells;
+        this.lease = lease;
+        this.token = token;
+    }
+
+    /// Tries to acquire the lock in the named memory `name`, for up to `timeout` and a short time at most.
+    public static Optional<Tenure> begin(Session session, String name, Duration timeout, InstantSource wallClock) {
+        NamedMemory memory = session.openOrCreate(name, BYTES);
+        Session part = session.isOfCluster() ? session.on(memory.address().node()) : session;
+        Cells cells = new Cells(part, memory, Comparators.min(LIFE, part.maxTerm()));
+        Duration wait = Comparators.min(timeout, Comparators.min(WAIT, cells.period().dividedBy(2)));
+        Lease first = null;
+        try {
+            first = cells.lease(0, wait);
+            try (Lease second = cells.lease(1, wait)) {
+                long last = first.fetchAndAdd(0, 0);
+                long token = Math.max(last + 1, ChronoUnit.MICROS.between(Instant.EPOCH, wallClock.instant()));
+                // The node has executed this under the first lease, which was therefore live when it granted the second.
+                if (first.compareAndSwap(0, last, token) != last || !second.isLive()) {
+                    return Optional.empty();
+                }
+                Tenure tenure = new Tenure(cells, first, token);
+                tenure.start(first);
+                first = null;
+                return Optional.of(tenure);
+            }
+        } catch (LeaseConflictException | LeaseExpiredException | NoSuchNameException _) {
+            return Optional.empty();
+        } finally {
+            if (first != null) {
+                first.close();
+            }
+        }
+    }
+
+    private void start(Lease first) {
+        watch(first);
+        Thread.ofVirtual().name("leasehold-lock").start(this::keep);
+    }
+
+    private void watch(Lease watched) {
+        watched.onLost(() -> {
+            if (isCurrent(watched)) {
+                lose();
+            }
+        });
+    }
+
+    private synchronized boolean isCurrent(Lease other) {
+        return lease.equals(other);
+    }
+
+    private void keep() {
+        try {
+            for (int cell = 1; !over.await(cells.period().toNanos(), TimeUnit.NANOSECONDS);) {
+                cell = moveTo(cell) ? 1 - cell : cell;
+            }
+        } catch (InterruptedException | IllegalStateException _) {
+            // The client has been closed.
+            lose();
+        }
+    }
+
+    private boolean moveTo(int cell) {
+        Lease next;
+        try {
+            next = cells.lease(cell, cells.period());
+        } catch (LeaseException _) {
+            // The present lease lasts for some more attempts, and reports its own end.
+            return false;
+        }
+        Lease left = exchange(next);
+        left.close();
+        watch(next);
+        return !left.equals(next);
+    }
+
+    /// Returns the lease that is not needed.
+    private synchronized Lease exchange(Lease next) {
+        if (!isKept()) {
+            return next;
+        }
+        Lease left = lease;
+        lease = next;
+        return left;
+    }
+
+    private synchronized void lose() {
+        if (over.getCount() > 0) {
+            over.countDown();
+            lease.relinquishNow();
+            // The program's action must not hold up a thread of the session.
+            Thread.ofVirtual().name("leasehold-lock-lost").start(() -> lost.complete(null));
+        }
+    }
+
+    public long token() {
+        return token;
+    }
+
+    /// Once this has returned false, it always does.
+    public synchronized boolean isKept() {
+        if (!lease.isLive()) {
+            lose();
+        }
+        return over.getCount() > 0;
+    }
+
+    public CompletableFuture<Void> whenLost() {
+        return lost.copy();
+    }
+
+    /// Releases the lock, and returns whether it was kept until now.
+    public boolean end() {
+        Lease last;
+        boolean wasKept;
+        synchronized (this) {
+            wasKept = isKept();
+            over.countDown();
+            last = lease;
+        }
+        last.close();
+        return wasKept;
+    }
+}
