@@ -3,20 +3,21 @@ package io.leasehold.replication;
 import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.AccessRight;
+import io.leasehold.lease.Quota;
 import io.leasehold.replication.state.Tables;
 import io.leasehold.structures.internal.map.ReplicaTable;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.replicated.protocol.Request;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 
 /// A node's policy with the rules that replication adds: only the applier changes a replica, and a client reads one if the policy lets it
 /// read the structure.
 ///
-/// @param applier the applier's principal. Clients choose their own, so this one is a random secret of the process.
-record Guard(AccessPolicy policy, String applier) implements AccessPolicy {
-    /// The principal of a node's sessions at the other nodes.
-    static final String NODE = "leasehold-node";
+/// @param applier the applier's principal. Clients may choose their own, so this one is a random secret of the process.
+/// @param authenticates whether clients prove their principals. Only [#NODE_PRINCIPAL] may then speak for a node, whatever the policy says.
+record Guard(AccessPolicy policy, String applier, boolean authenticates) implements AccessPolicy {
     /// A principal with WRITE on this may add and remove members.
     static final Target MEMBERS = new Target(Kind.NAMED, "leasehold/members");
     /// A principal with WRITE on this may speak for a node, and so change anything.
@@ -39,18 +40,49 @@ record Guard(AccessPolicy policy, String applier) implements AccessPolicy {
         return policy.allows(principal, target, rights);
     }
 
+    @Override
+    public boolean allowsDestroying(String principal, Target target) {
+        return principal.equals(applier) || policy.allowsDestroying(principal, target);
+    }
+
+    @Override
+    public Quota quota(String principal) {
+        return principal.equals(applier) ? Quota.UNLIMITED : policy.quota(principal);
+    }
+
+    boolean may(String principal, Target target, boolean writes) {
+        try {
+            check(principal, target, writes);
+            return true;
+        } catch (AccessDeniedException _) {
+            return false;
+        }
+    }
+
+    /// Checks what an operation needs beyond the right to write.
+    void checkChange(String principal, Target target, Operation operation) {
+        if (operation instanceof Operation.Drop || operation instanceof Operation.Destroy) {
+            require(principal, "destroy", target, () -> policy.allowsDestroying(principal, target));
+        }
+    }
+
     /// Asks the policy about a request, before it is proposed. A policy that throws has refused.
     void check(String principal, Target target, boolean writes) {
         Set<AccessRight> rights = writes ? Set.of(AccessRight.READ, AccessRight.WRITE) : READ;
+        require(principal, writes ? "change" : "read", target, () -> authenticates && target.equals(RAFT) ? principal.equals(NODE_PRINCIPAL)
+                : policy.allows(principal, target, rights));
+    }
+
+    private static void require(String principal, String verb, Target target, BooleanSupplier isAllowed) {
         Throwable failure = null;
         try {
-            if (policy.allows(principal, target, rights)) {
+            if (isAllowed.getAsBoolean()) {
                 return;
             }
         } catch (RuntimeException | Error e) {
             failure = e;
         }
-        throw AccessDeniedException.of("the node's policy does not allow '" + principal + "' to " + (writes ? "change " : "read ")
+        throw AccessDeniedException.of("the node's policy does not allow '" + principal + "' to " + verb + " "
                 + target.kind() + " '" + target.name() + "'", failure);
     }
 
@@ -60,7 +92,10 @@ record Guard(AccessPolicy policy, String applier) implements AccessPolicy {
             // It tells no more than that a name exists, and each use of the structure is checked.
             case Operation.Find _ -> { }
             case Operation.Create create -> check(principal, create.spec().target(), true);
-            case Operation.Destroy(Spec.Kind kind, String name) -> check(principal, Spec.target(kind, name), true);
+            case Operation.Destroy(Spec.Kind kind, String name) -> {
+                check(principal, Spec.target(kind, name), true);
+                checkChange(principal, Spec.target(kind, name), operation);
+            }
             case Operation.AddMember _, Operation.RemoveMember _ -> check(principal, MEMBERS, true);
             case Operation.Found _, Operation.Join _, Operation.Moved _ -> check(principal, RAFT, true);
         }

@@ -11,12 +11,15 @@ import io.leasehold.replication.state.Catalogue;
 import io.leasehold.replication.state.Held;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
 import io.leasehold.structures.internal.replicated.protocol.Command;
+import io.leasehold.structures.internal.replicated.protocol.Encoder;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.replicated.protocol.Place;
 import io.leasehold.structures.internal.replicated.protocol.Request;
 import io.leasehold.structures.internal.replicated.protocol.Response;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
+import io.leasehold.structures.internal.replicated.protocol.Structure;
 import java.io.IOException;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
@@ -26,7 +29,10 @@ import org.jspecify.annotations.Nullable;
 
 /// Serves the calls of clients and of other nodes. Thread-safe.
 final class Provider implements CallProvider {
+    private static final int NAMES_MAX = 256;
+
     private final Guard guard;
+    private final ReplicaQuotas quotas;
     private final DataDirectory data;
     private final Supplier<@Nullable Groups> groups;
     private final Supplier<Answer.Status> status;
@@ -35,8 +41,10 @@ final class Provider implements CallProvider {
             Executors.newCachedThreadPool(Thread.ofPlatform().daemon().name("leasehold-raft").factory());
 
     /// @param groups gives `null` until the node has joined its cluster
-    Provider(Guard guard, DataDirectory data, Supplier<@Nullable Groups> groups, Supplier<Answer.Status> status) {
+    Provider(Guard guard, ReplicaQuotas quotas, DataDirectory data, Supplier<@Nullable Groups> groups,
+            Supplier<Answer.Status> status) {
         this.guard = guard;
+        this.quotas = quotas;
         this.data = data;
         this.groups = groups;
         this.status = status;
@@ -103,20 +111,36 @@ final class Provider implements CallProvider {
     }
 
     private CompletableFuture<Response> onCatalogue(Call call, Request request, Proposer proposer, Catalogue catalogue) {
+        if (request.body() instanceof Request.Names(String after)) {
+            // A policy may refuse most of many names, and the connection's thread must not ask it about all.
+            return CompletableFuture.supplyAsync(() -> names(call.principal(), catalogue, after), raftThreads);
+        }
         if (!(request.body() instanceof Request.Propose(Command command) && command.operation() instanceof Operation.OnCatalogue known)) {
             return now(new Answer.Invalid("the catalogue is no structure"));
         }
         guard.check(call.principal(), known);
+        if (quotas.refuses(call.principal(), known, 0)) {
+            return now(new Answer.Full());
+        }
         return catalogue.layout().cluster() == 0 ? CompletableFuture.completedFuture(proposer.redirect())
                 : proposer.propose(command, null, call.request().length);
     }
 
+    private Response names(String principal, Catalogue catalogue, String after) {
+        List<Structure> page = catalogue.after(after).filter(one -> guard.may(principal, one.spec().target(), false))
+                .limit(NAMES_MAX).toList();
+        return new Response(0, new Answer.Data(new Encoder().list(page, (out, structure) -> structure.encode(out)).toBytes()));
+    }
+
     private CompletableFuture<Response> onStructure(Call call, Request request, Proposer proposer, Catalogue catalogue) {
+        if (request.body() instanceof Request.Names) {
+            return now(new Answer.Invalid("only the catalogue has names"));
+        }
         int slot = switch (request.body()) {
             case Request.Propose(Command command) -> command.slot();
             case Request.Authorise authorise -> authorise.slot();
             case Request.Await await -> await.slot();
-            case Request.Describe _, Request.Raft _ -> throw new IllegalStateException("served before");
+            case Request.Describe _, Request.Raft _, Request.Names _ -> throw new IllegalStateException("served before");
         };
         Place place = new Place(request.group(), slot);
         Held held = proposer.replica().find(slot);
@@ -126,6 +150,12 @@ final class Provider implements CallProvider {
             return catalogue.isDestroyed(place) ? destroyed() : CompletableFuture.completedFuture(proposer.redirect());
         }
         guard.check(call.principal(), spec.target(), request.body() instanceof Request.Propose(Command one) && !one.operation().isQuery());
+        if (request.body() instanceof Request.Propose(Command one)) {
+            guard.checkChange(call.principal(), spec.target(), one.operation());
+            if (quotas.refuses(call.principal(), one.operation(), call.request().length)) {
+                return now(new Answer.Full());
+            }
+        }
         return switch (request.body()) {
             case Request.Propose(Command command) -> proposer.propose(command, spec, call.request().length);
             case Request.Await await -> proposer.await(slot, await.forRoom());

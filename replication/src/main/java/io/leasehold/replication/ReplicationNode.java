@@ -3,11 +3,14 @@ package io.leasehold.replication;
 import com.google.common.base.Preconditions;
 import com.google.common.base.Throwables;
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.DurableNode;
 import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NodeOptions;
+import io.leasehold.lease.NodeSettings;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
+import io.leasehold.rdma.Tls;
 import io.leasehold.rdma.text.HostPort;
 import io.leasehold.replication.disk.DataDirectory;
 import io.leasehold.replication.raft.Groups;
@@ -28,6 +31,7 @@ import java.time.InstantSource;
 import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -49,6 +53,7 @@ public final class ReplicationNode implements DurableNode {
     private static final int STORED_PART = 2;
 
     private final NodeOptions options;
+    private final Tls tls;
     private final RandomGenerator random;
     private final InstantSource wallClock;
     private final DataDirectory data;
@@ -70,18 +75,21 @@ public final class ReplicationNode implements DurableNode {
         }
 
         @Override
-        public DurableNode start(NodeOptions options, Path data, List<String> members) {
-            return ReplicationNode.start(options, data, members, InstantSource.system(), new SecureRandom());
+        public DurableNode start(NodeOptions options, NodeSettings settings, Path data, List<String> members) {
+            return ReplicationNode.start(options, settings, data, members, InstantSource.system(), new SecureRandom());
         }
     }
 
-    private ReplicationNode(NodeOptions options, DataDirectory data, InstantSource wallClock, RandomGenerator random) {
+    private ReplicationNode(NodeOptions options, NodeSettings settings, DataDirectory data, InstantSource wallClock,
+            RandomGenerator random) {
+        tls = settings.tls();
         this.options = options;
         this.data = data;
         this.wallClock = wallClock;
         this.random = random;
-        guard = new Guard(options.policy(), new UUID(random.nextLong(), random.nextLong()).toString());
-        node = MemoryNode.startDurable(options.withPolicy(guard), new Provider(guard, data, () -> groups, this::status));
+        guard = new Guard(options.policy(), new UUID(random.nextLong(), random.nextLong()).toString(), tls.authenticates());
+        node = MemoryNode.startDurable(options.withPolicy(guard), settings,
+                new Provider(guard, new ReplicaQuotas(guard, () -> groups, options.clock()), data, () -> groups, this::status));
         closers.push(data::close);
         closers.push(node::close);
     }
@@ -89,15 +97,20 @@ public final class ReplicationNode implements DurableNode {
     /// As [DurableNode#start].
     ///
     /// @param random unknown to clients
-    static ReplicationNode start(NodeOptions options, Path directory, List<String> members, InstantSource wallClock,
-            RandomGenerator random) {
+    static ReplicationNode start(NodeOptions options, NodeSettings settings, Path directory, List<String> members,
+            InstantSource wallClock, RandomGenerator random) {
         Preconditions.checkArgument(members.isEmpty() || options.node() < members.size(), "the members %s have no address for node %s",
                 members, options.node());
         Preconditions.checkArgument(!options.unprotected(), "a durable node cannot allow unprotected access, which reaches its replicas");
+        Tls tls = settings.tls();
+        Preconditions.checkArgument(members.size() < 2 || !tls.authenticates() || tls.token().isPresent()
+                || (tls.acceptsCertificates() && tls.commonName().equals(Optional.of(AccessPolicy.NODE_PRINCIPAL))),
+                "members authenticate to each other by their certificates: give each one with the CN %s, and its CA by --tls-ca",
+                AccessPolicy.NODE_PRINCIPAL);
         DataDirectory data = DataDirectory.open(directory, options.node(), random);
         ReplicationNode started;
         try {
-            started = new ReplicationNode(options, data, wallClock, random);
+            started = new ReplicationNode(options, settings, data, wallClock, random);
         } catch (RuntimeException | Error e) {
             data.close();
             throw e;
@@ -117,7 +130,7 @@ public final class ReplicationNode implements DurableNode {
         applier.openOrCreate(Request.TARGET, Long.BYTES);
         Tables memory = new Tables(applier, random);
         tables = memory;
-        Session own = connect(Guard.NODE);
+        Session own = connect(AccessPolicy.NODE_PRINCIPAL);
         int self = options.node();
         List<Integer> listed = members.isEmpty() ? List.of(self) : IntStream.range(0, members.size()).boxed().toList();
         Peers others = new Peers(new Peers.Seeds(own, () -> listed,
@@ -127,7 +140,7 @@ public final class ReplicationNode implements DurableNode {
         ClusterClient client = new ClusterClient(others, PEER_TIMEOUT, options.clock(), random);
         Neighbours neighbours = new Neighbours(self, others, options.clock());
         Admission admission = new Admission(data, client, members, members.isEmpty()
-                ? new HostPort(node.address().host(), OptionalInt.of(node.address().port())).text() : members.get(self));
+                ? new HostPort(node.advertisedAddress().host(), OptionalInt.of(node.advertisedAddress().port())).text() : members.get(self));
         Surroundings surroundings = new Surroundings(memory, options.clock(), wallClock, random,
                 group -> Math.min(roomBytes(), neighbours.roomBytes(group)), this::fail);
         if (data.identity().hasJoined()) {
@@ -147,7 +160,7 @@ public final class ReplicationNode implements DurableNode {
     private Session connect(String principal) {
         SessionOptions usual = SessionOptions.defaults();
         Session session = Session.connect(node.address(), usual.withDevice(options.device().withAddress(options.device().host(), 0))
-                .withPrincipal(principal).withSpareQueuePairs(1));
+                .withPrincipal(principal).withSpareQueuePairs(1), tls);
         closers.push(session::close);
         return session;
     }

@@ -268,7 +268,7 @@ final class ReplicatedStructuresTest {
         Place place = raw.onCatalogue(new Operation.Find("guarded"), raw.begin("test")).structure().orElseThrow().places().getFirst();
         ClusterClient.Reply reply = raw.ask(place.group(), new Request.Authorise(place.slot()), raw.begin("test"));
         String name = ((Answer.Authority) reply.response().answer()).heap();
-        for (String principal : List.of("", Guard.NODE)) {
+        for (String principal : List.of("", AccessPolicy.NODE_PRINCIPAL)) {
             SessionOptions options = SessionOptions.defaults().withPrincipal(principal);
             try (Session session = Session.connect(cluster.addresses().get(reply.node()), options)) {
                 RemoteHeap heap = session.openHeap(name);

@@ -12,11 +12,13 @@ import io.leasehold.structures.internal.replicated.protocol.Structure;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The contents of group 0: members, groups and names. Only the applier changes it, and other threads may use the public methods.
@@ -24,7 +26,7 @@ public final class Catalogue extends Contents {
     private static final int NAMES_MAX = 1 << 16;
     private static final int PARTITIONS_MAX = 64;
 
-    private final Map<String, Structure> byName = new TreeMap<>();
+    private final NavigableMap<String, Structure> byName = new ConcurrentSkipListMap<>();
     private final Map<Place, Spec> byPlace = new ConcurrentHashMap<>();
     private final Assignment assignment = new Assignment();
     private volatile Layout layout = Layout.UNFOUNDED;
@@ -37,6 +39,11 @@ public final class Catalogue extends Contents {
     /// The structure in a place; `null` if it is destroyed, or this replica has not heard of it yet.
     public @Nullable Spec specAt(Place place) {
         return byPlace.get(place);
+    }
+
+    /// The structures whose names come after `name`, in order.
+    public Stream<Structure> after(String name) {
+        return byName.tailMap(name, false).values().stream();
     }
 
     /// Whether a place was given to a structure that is destroyed now.

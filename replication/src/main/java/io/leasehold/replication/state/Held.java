@@ -56,4 +56,9 @@ public abstract sealed class Held permits HeldMap, HeldQueue, HeldMemory {
     }
 
     abstract void load(Supplier<byte[]> records);
+
+    /// What its rows take of the node.
+    public long storedBytes() {
+        return rows.storedBytes();
+    }
 }

@@ -55,7 +55,8 @@ final class HeldQueue extends Held {
         return switch (operation) {
             case Operation.Put(List<byte[]> elements) -> put(elements, now);
             case Operation.Take(int most) -> take(most, now);
-            case Operation.Browse(long after, int most) -> browse(after, most, now);
+            case Operation.Browse(long after, int most) -> browse(waiting, after, most, now);
+            case Operation.BrowseAll(long after, int most) -> browse(unacknowledged(), after, most, now);
             case Operation.Count _ -> new Answer.Value(waitingCount.get());
             case Operation.Remove(long id) -> remove(id);
             case Operation.Acknowledge(long receipt, List<Long> ids) -> settle(receipt, ids, id -> rows.set(Longs.toByteArray(id), null));
@@ -80,10 +81,16 @@ final class HeldQueue extends Held {
         return new Answer.Value(count);
     }
 
-    private Answer.Elements browse(long after, int most, Moment now) {
+    private RangeSet<Long> unacknowledged() {
+        RangeSet<Long> ids = TreeRangeSet.create(waiting);
+        claims.keySet().forEach(id -> ids.add(Range.closedOpen(id, id + 1)));
+        return ids;
+    }
+
+    private Answer.Elements browse(RangeSet<Long> ids, long after, int most, Moment now) {
         List<Answer.Element> elements = new ArrayList<>();
         long bytes = 0;
-        for (Range<Long> range : waiting.subRangeSet(Range.atLeast(Math.min(after, nextId) + 1)).asRanges()) {
+        for (Range<Long> range : ids.subRangeSet(Range.atLeast(Math.min(after, nextId) + 1)).asRanges()) {
             for (long id = range.lowerEndpoint(); id < range.upperEndpoint(); id++) {
                 if (elements.size() >= Math.clamp(most, 1, Operation.BATCH_MAX)) {
                     return new Answer.Elements(elements, now.index, false);
@@ -100,7 +107,7 @@ final class HeldQueue extends Held {
     }
 
     private Answer take(int most, Moment now) {
-        Answer.Elements first = browse(-1, most, now);
+        Answer.Elements first = browse(waiting, -1, most, now);
         for (Answer.Element element : first.elements()) {
             removeWaiting(element.id());
             if (spec().visibilityMicros() == 0) {

@@ -1,0 +1,81 @@
+package io.leasehold.replication;
+
+import com.google.common.base.Ticker;
+import com.google.common.cache.CacheBuilder;
+import com.google.common.cache.CacheLoader;
+import com.google.common.cache.LoadingCache;
+import io.leasehold.lease.Quota;
+import io.leasehold.replication.raft.Groups;
+import io.leasehold.structures.internal.replicated.protocol.Edit;
+import io.leasehold.structures.internal.replicated.protocol.Operation;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// Holds principals to their quotas of memory in replicated structures. Thread-safe.
+///
+/// The log does not say who has created a structure, so a principal is charged with this node's replicas of all that it may write. The leader
+/// decides before it proposes, so the replicas need not agree on a policy.
+final class ReplicaQuotas {
+    /// A count serves for so long, and what the principal proposes meanwhile is added to it.
+    private static final Duration FRESH = Duration.ofMillis(100);
+    /// An empty replica has a root, a first subtable and a chunk.
+    private static final long STRUCTURE_BYTES = 64 << 10;
+
+    private final Guard guard;
+    private final Supplier<@Nullable Groups> groups;
+    private final LoadingCache<String, AtomicLong> used;
+
+    /// @param groups gives `null` until the node has joined its cluster
+    ReplicaQuotas(Guard guard, Supplier<@Nullable Groups> groups, LongSupplier clock) {
+        this.guard = guard;
+        this.groups = groups;
+        used = CacheBuilder.newBuilder().expireAfterWrite(FRESH).ticker(new Ticker() {
+            @Override
+            public long read() {
+                return clock.getAsLong();
+            }
+        }).build(CacheLoader.from(principal -> new AtomicLong(count(principal))));
+    }
+
+    /// Whether to refuse an operation that may store more.
+    ///
+    /// @param bytes about how much it would store
+    boolean refuses(String principal, Operation operation, int bytes) {
+        long limit = mayStore(operation) ? guard.quota(principal).memoryBytes() : Quota.UNLIMITED.memoryBytes();
+        if (limit == Quota.UNLIMITED.memoryBytes()) {
+            return false;
+        }
+        AtomicLong own = used.getUnchecked(principal);
+        long more = operation instanceof Operation.Create ? STRUCTURE_BYTES : bytes;
+        // Overwrites store nothing more, so the sum may be too high. Only a new count may refuse.
+        if (own.addAndGet(more) <= limit) {
+            return false;
+        }
+        long now = count(principal);
+        own.set(now + more);
+        return now + more > limit;
+    }
+
+    private static boolean mayStore(Operation operation) {
+        return switch (operation) {
+            case Operation.Edits(List<Edit> edits) -> edits.stream().anyMatch(edit -> edit.action() == Edit.Action.WRITE);
+            case Operation.Put _, Operation.Write _, Operation.FetchAdd _, Operation.CompareSwap _, Operation.Create _ -> true;
+            default -> false;
+        };
+    }
+
+    private long count(String principal) {
+        Groups all = Objects.requireNonNull(groups.get());
+        return all.catalogue().after("").filter(structure -> guard.may(principal, structure.spec().target(), true))
+                .flatMap(structure -> structure.places().stream()).mapToLong(place -> {
+                    var proposer = all.proposer(place.group());
+                    var held = proposer == null ? null : proposer.replica().find(place.slot());
+                    return STRUCTURE_BYTES + (held == null ? 0 : held.storedBytes());
+                }).sum();
+    }
+}
