@@ -39,6 +39,17 @@
         <exclusion><groupId>com.google.errorprone</groupId><artifactId>error_prone_annotations</artifactId></exclusion>
       </exclusions>
     </dependency>
+    <!-- The meters of a node in the form that Prometheus scrapes. -->
+    <dependency>
+      <groupId>io.micrometer</groupId>
+      <artifactId>micrometer-registry-prometheus</artifactId>
+      <version>${micrometer.version}</version>
+    </dependency>
+    <!-- Checksums of streams, escaping of HTML, and small caches. -->
+    <dependency>
+      <groupId>com.google.guava</groupId>
+      <artifactId>guava</artifactId>
+    </dependency>
     <!-- @NullMarked and @Nullable in signatures; optional at run time. -->
     <dependency>
       <groupId>org.jspecify</groupId>
@@ -50,18 +61,18 @@
       <artifactId>leasehold-testkit</artifactId>
       <scope>test</scope>
     </dependency>
-    <!-- Durable nodes for the tests. -->
+    <!-- Durable nodes, for node with a data directory. -->
     <dependency>
       <groupId>io.leasehold</groupId>
       <artifactId>leasehold-replication</artifactId>
-      <scope>test</scope>
+      <scope>runtime</scope>
     </dependency>
     <!-- Sends the log of Ratis to the JDK's. -->
     <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-jdk14</artifactId>
       <version>${slf4j.version}</version>
-      <scope>test</scope>
+      <scope>runtime</scope>
     </dependency>
     <!-- Ports for nodes that must know each other's addresses before they start. -->
     <dependency>
@@ -84,6 +95,10 @@
   </dependencies>
 
   <build>
+    <resources>
+      <!-- Puts the version into version.txt. -->
+      <resource><directory>src/main/resources</directory><filtering>true</filtering></resource>
+    </resources>
     <plugins>
       <plugin>
         <!-- bin/leasehold runs java with this class path. -->

@@ -16,6 +16,11 @@ final class Json {
     private Json() {
     }
 
+    /// An object with these fields, which may hold stored text.
+    static String of(Map<String, ?> fields) {
+        return Terminal.harmless(GSON.toJson(fields));
+    }
+
     /// Of all nodes at one time.
     static String of(List<Look> looks, long timeMillis) {
         return of(looks, Map.of(), timeMillis);

@@ -1,14 +1,23 @@
 package io.leasehold.tools;
 
+import com.google.common.base.Preconditions;
+import com.google.common.collect.Comparators;
+import io.leasehold.lease.Cluster;
 import io.leasehold.lease.Discovery;
+import io.leasehold.lease.SessionOptions;
+import io.leasehold.rdma.DeviceOptions;
+import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.MemcachedConf;
 import io.leasehold.rdma.Rendezvous;
+import io.leasehold.rdma.Tls;
+import io.leasehold.structures.Leasehold;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /// Which nodes to watch, as options of a command.
@@ -41,11 +50,59 @@ final class Nodes {
             description = "how long a node may take to answer, 1 to 600 (default: ${DEFAULT-VALUE})", defaultValue = "3")
     private int timeoutSeconds;
 
+    @Mixin
+    private final Credentials credentials = new Credentials();
+
+    /// A client, and the cluster that it must not outlive.
+    record Connection(Leasehold client, @Nullable Cluster cluster) implements AutoCloseable {
+        @Override
+        public void close() {
+            try (cluster) {
+                client.close();
+            }
+        }
+    }
+
+    /// Connects to the one node, or to the cluster of several or of a file.
+    Connection connect() {
+        check();
+        Preconditions.checkArgument(conf == null || addresses.isEmpty(), "give either --conf or --node");
+        Duration timeout = Duration.ofSeconds(timeoutSeconds);
+        Cluster found = conf == null ? null : Discovery.read(conf).open(cluster, RENDEZVOUS_TIMEOUT);
+        try {
+            String provider = found == null ? EndpointAddress.parse(addresses.getFirst()).provider()
+                    : found.members().stream().map(member -> member.address().provider()).findFirst().orElse("soft");
+            Tls tls = credentials.tls();
+            SessionOptions options = credentials.options(tls, "").withDevice(DeviceOptions.parse(device.isEmpty() ? provider : device))
+                    .withSpareQueuePairs(1);
+            Leasehold.Builder builder = Leasehold.builder().tls(tls)
+                    .options(options.withTimeouts(timeout, Comparators.max(timeout, options.requestTimeout())));
+            return new Connection((found == null ? builder.nodes(String.join(",", addresses)) : builder.cluster(found)).connect(), found);
+        } catch (RuntimeException e) {
+            try (found) {
+                throw e;
+            }
+        }
+    }
+
     /// Connects to none of them yet.
     ///
     /// @throws IllegalArgumentException if there is none, or the options contradict each other
     /// @throws io.leasehold.rdma.RendezvousException if the memcached does not answer
     Watch open() {
+        check();
+        List<String> all = new ArrayList<>(addresses);
+        if (conf != null) {
+            Path file = conf;
+            Discovery discovery = Discovery.read(file);
+            discovery.listedNodes().forEach(node -> all.add(node.toString()));
+            discovery.memcached().ifPresent(memcached -> all.addAll(registered(memcached, file)));
+        }
+        Tls tls = credentials.tls();
+        return new Watch(all, device, Duration.ofSeconds(timeoutSeconds), credentials.options(tls, "leasehold watch"), tls);
+    }
+
+    private void check() {
         if (timeoutSeconds < 1 || timeoutSeconds > 600) {
             throw new IllegalArgumentException("--timeout " + timeoutSeconds + " is no number from 1 to 600");
         }
@@ -55,14 +112,6 @@ final class Nodes {
         if (conf == null && addresses.isEmpty()) {
             throw new IllegalArgumentException("say which nodes: --conf FILE for those of a cluster, or --node ADDRESS");
         }
-        List<String> all = new ArrayList<>(addresses);
-        if (conf != null) {
-            Path file = conf;
-            Discovery discovery = Discovery.read(file);
-            discovery.listedNodes().forEach(node -> all.add(node.toString()));
-            discovery.memcached().ifPresent(memcached -> all.addAll(registered(memcached, file)));
-        }
-        return new Watch(all, device, Duration.ofSeconds(timeoutSeconds));
     }
 
     private List<String> registered(MemcachedConf memcached, Path file) {

@@ -4,14 +4,14 @@ import java.time.Duration;
 import java.util.Locale;
 
 /// Numbers as people read them.
-final class Quantity {
+public final class Quantity {
     private static final String[] UNITS = {"B", "KiB", "MiB", "GiB", "TiB"};
 
     private Quantity() {
     }
 
     /// A size, as `12.5 MiB`.
-    static String bytes(long bytes) {
+    public static String bytes(long bytes) {
         double value = bytes;
         int unit = 0;
         while (value >= 1024 && unit < UNITS.length - 1) {
@@ -22,7 +22,7 @@ final class Quantity {
     }
 
     /// A time, as `2d 3h` or `4.2s`: two units at most.
-    static String time(long nanos) {
+    public static String time(long nanos) {
         Duration time = Duration.ofNanos(nanos);
         if (time.toDays() > 0) {
             return time.toDays() + "d " + time.toHoursPart() + "h";

@@ -14,7 +14,7 @@ final class Table {
     }
 
     void row(List<String> cells) {
-        rows.add(List.copyOf(cells));
+        rows.add(cells.stream().map(Terminal::harmless).toList());
     }
 
     /// The lines; a row with fewer cells than the head ends early, with its last cell as long as it is.

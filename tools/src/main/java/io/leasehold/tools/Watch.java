@@ -7,6 +7,7 @@ import io.leasehold.lease.SessionOptions;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.RdmaException;
+import io.leasehold.rdma.Tls;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.Members;
 import java.time.Duration;
@@ -54,10 +55,12 @@ final class Watch implements AutoCloseable {
     private static final class One {
         private final String address;
         private final SessionOptions options;
+        private final Tls tls;
         private @Nullable Session session;
         private @Nullable Probe probe;
 
-        private One(String address, SessionOptions options) {
+        private One(String address, SessionOptions options, Tls tls) {
+            this.tls = tls;
             this.address = address;
             this.options = options;
         }
@@ -66,7 +69,7 @@ final class Watch implements AutoCloseable {
             try {
                 Session open = session;
                 if (open == null) {
-                    open = Session.connect(EndpointAddress.parse(address, options.device().provider()), options);
+                    open = Session.connect(EndpointAddress.parse(address, options.device().provider()), options, tls);
                     session = open;
                     probe = null;
                 }
@@ -93,14 +96,13 @@ final class Watch implements AutoCloseable {
     }
 
     /// @throws IllegalArgumentException if one of `addresses` is none, or `device` is no device
-    Watch(List<String> addresses, String device, Duration timeout) {
+    Watch(List<String> addresses, String device, Duration timeout, SessionOptions usual, Tls tls) {
         List<One> all = new ArrayList<>();
         for (String address : addresses) {
             String provider = EndpointAddress.parse(address).provider();
             DeviceOptions options = DeviceOptions.parse(device.isEmpty() ? provider : device);
             // A watcher has one operation on the way at a time.
-            all.add(new One(address, SessionOptions.defaults().withDevice(options).withPrincipal("leasehold watch")
-                    .withSpareQueuePairs(1).withTimeouts(timeout, timeout)));
+            all.add(new One(address, usual.withDevice(options).withSpareQueuePairs(1).withTimeouts(timeout, timeout), tls));
         }
         nodes = List.copyOf(all);
     }

@@ -19,12 +19,7 @@ public final class WatchMain implements Callable<Integer> {
 
     static CommandLine commandLine() {
         CommandLine line = new CommandLine(new WatchMain());
-        // What a person did wrong, or a node that is not there, needs no stack trace.
-        line.setExecutionExceptionHandler((failure, command, _) -> {
-            String name = command.getCommandSpec().qualifiedName().substring(line.getCommandName().length()).strip();
-            command.getErr().println(name + ": " + failure.getMessage());
-            return failure instanceof IllegalArgumentException ? CommandLine.ExitCode.USAGE : CommandLine.ExitCode.SOFTWARE;
-        });
+        line.setExecutionExceptionHandler((failure, command, _) -> LeaseholdMain.report(failure, command));
         return line;
     }
 

@@ -1,0 +1,77 @@
+package io.leasehold.tools;
+
+import com.google.common.base.Preconditions;
+import io.leasehold.lease.NoSuchNameException;
+import io.leasehold.structures.Leasehold;
+import io.leasehold.structures.StructureInfo;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.UncheckedIOException;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/// What the commands on structures share: the options that lead to the nodes, and the two forms of output.
+final class Client {
+    @Mixin
+    private final Nodes nodes = new Nodes();
+
+    @Option(names = "--json", description = "prints a JSON object on each line, for programs")
+    private boolean json;
+
+    @Spec(Spec.Target.MIXEE)
+    private CommandSpec spec = CommandSpec.create();
+
+    /// A command's work with a connected client.
+    interface Work {
+        ExitStatus with(Leasehold client) throws IOException, InterruptedException;
+    }
+
+    int run(Work work) throws IOException, InterruptedException {
+        try (Nodes.Connection connection = nodes.connect()) {
+            return work.with(connection.client()).code;
+        }
+    }
+
+    boolean isJson() {
+        return json;
+    }
+
+    static StructureInfo require(Leasehold client, String name) {
+        return client.describe(name).orElseThrow(() -> NoSuchNameException.of("there is no structure '" + name + "'", null));
+    }
+
+    static StructureInfo requireKind(StructureInfo found, StructureInfo.Kind... kinds) {
+        Preconditions.checkArgument(List.of(kinds).contains(found.kind()), "this command is for a %s, and not for the %s", kinds[0], found);
+        return found;
+    }
+
+    /// Prints the values in a line, with tabs between them, or all fields as JSON.
+    ///
+    /// @param shown how many of the first fields a person gets to see
+    void print(Map<String, ?> fields, int shown) {
+        if (json || shown > 0) {
+            println(json ? Json.of(fields)
+                    : fields.values().stream().limit(shown).map(value -> Terminal.quoted(value.toString())).collect(Collectors.joining("\t")));
+        }
+    }
+
+    /// @throws UncheckedIOException if nobody reads any more, so that a scan into a closed pipe ends
+    void println(String line) {
+        PrintWriter out = spec.commandLine().getOut();
+        out.println(line);
+        if (out.checkError()) {
+            throw new UncheckedIOException(new IOException("the standard output is closed or full"));
+        }
+    }
+
+    /// Tells the person something beside the output.
+    void note(String text) {
+        spec.commandLine().getErr().println(spec.name() + ": " + Terminal.harmless(text));
+        spec.commandLine().getErr().flush();
+    }
+}

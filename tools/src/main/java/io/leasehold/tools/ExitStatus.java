@@ -1,0 +1,46 @@
+package io.leasehold.tools;
+
+import io.leasehold.lease.AccessDeniedException;
+import io.leasehold.lease.CapacityException;
+import io.leasehold.lease.LeaseException;
+import io.leasehold.lease.NoSuchNameException;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/// How a command ends. Scripts rely on the codes.
+enum ExitStatus {
+    OK(0, "done"),
+    FAILED(1, "a node does not respond, a file is missing or damaged, or something else is in the way"),
+    USAGE(2, "the command line is wrong"),
+    ABSENT(3, "there is no such structure, key or element"),
+    DENIED(4, "authentication failed, or the policy refuses"),
+    FULL(5, "a node, a quota or a queue has no room"),
+    UNKNOWN(6, "the command failed, but may have changed something");
+
+    final int code;
+    private final String meaning;
+
+    ExitStatus(int code, String meaning) {
+        this.code = code;
+        this.meaning = meaning;
+    }
+
+    static ExitStatus of(Exception failure) {
+        return switch (failure) {
+            case LeaseException lease when lease.effect() == LeaseException.Effect.UNKNOWN -> UNKNOWN;
+            case NoSuchNameException _ -> ABSENT;
+            case AccessDeniedException _ -> DENIED;
+            case CapacityException _ -> FULL;
+            case IllegalArgumentException _ -> USAGE;
+            default -> FAILED;
+        };
+    }
+
+    /// For the help.
+    static Map<String, String> meanings() {
+        Map<String, String> meanings = new LinkedHashMap<>();
+        Stream.of(values()).forEach(status -> meanings.put(String.valueOf(status.code), status.meaning));
+        return meanings;
+    }
+}

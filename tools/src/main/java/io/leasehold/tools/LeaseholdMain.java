@@ -1,0 +1,139 @@
+package io.leasehold.tools;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.common.base.Splitter;
+import io.leasehold.lease.NodeMain;
+import io.leasehold.rdma.text.TimeSpan;
+import java.io.FileDescriptor;
+import java.io.FileOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.PrintWriter;
+import java.io.UncheckedIOException;
+import java.lang.reflect.Method;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.stream.Stream;
+import picocli.AutoComplete;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.Spec;
+
+/// The program `leasehold`.
+@Command(name = "leasehold", mixinStandardHelpOptions = true, synopsisSubcommandLabel = "COMMAND",
+        description = "Runs memory nodes, and works with their structures. Each command explains itself with --help.")
+public final class LeaseholdMain implements Callable<Integer> {
+    /// Programs that parse their own arguments, because they also run without this module.
+    private static final List<Program> PROGRAMS = List.of(
+            new Program("node", NodeMain.class.getName(), "Runs a memory node.", NodeMain.options()),
+            new Program("demo", "io.leasehold.examples.WordCount", "Counts the words of a book with several processes.", List.of()),
+            new Program("probe", "io.leasehold.rdma.ProbeMain", "Tries whether an RDMA device can enforce leases.",
+                    List.of("--device DEVICE")));
+
+    @Spec
+    private CommandSpec spec = CommandSpec.create();
+
+    /// @param options for completion, each with the label of its value if it takes one
+    private record Program(String name, String mainClass, String description, List<String> options) {
+        CommandSpec spec() {
+            CommandSpec command = CommandSpec.create().name(name);
+            command.usageMessage().description(description);
+            for (String option : options) {
+                List<String> words = Splitter.on(' ').splitToList(option);
+                command.addOption(OptionSpec.builder(words.getFirst()).type(words.size() == 1 ? boolean.class
+                        : Set.of("FILE", "DIR").contains(words.getLast()) ? Path.class : String.class).build());
+            }
+            return command;
+        }
+    }
+
+    private LeaseholdMain() {
+    }
+
+    /// Runs the command that the arguments name.
+    public static void main(String[] arguments) throws ReflectiveOperationException {
+        for (Program program : PROGRAMS) {
+            if (arguments.length > 0 && arguments[0].equals(program.name)) {
+                Method main = Class.forName(program.mainClass).getDeclaredMethod("main", String[].class);
+                boolean _ = main.trySetAccessible();
+                main.invoke(null, (Object) Arrays.copyOfRange(arguments, 1, arguments.length));
+                return;
+            }
+        }
+        if (Stream.of(arguments).anyMatch(argument -> argument.contains("\uFFFD"))) {
+            System.err.println("leasehold: an argument is not in the encoding of the locale; set LC_ALL=C.UTF-8");
+            System.exit(ExitStatus.USAGE.code);
+        }
+        // System.out would hide that a pipe has been closed.
+        System.exit(commandLine().setOut(new PrintWriter(new FileOutputStream(FileDescriptor.out), true, UTF_8)).execute(arguments));
+    }
+
+    static CommandLine commandLine() {
+        CommandLine line = new CommandLine(new LeaseholdMain());
+        PROGRAMS.forEach(program -> line.addSubcommand(program.spec()));
+        for (Class<?> commands : List.of(NameCommands.class, EntryCommands.class, DumpCommands.class)) {
+            for (Method method : CommandLine.getCommandMethods(commands, null)) {
+                line.addSubcommand(CommandSpec.forAnnotatedObject(method).mixinStandardHelpOptions(true));
+            }
+        }
+        Stream.of(StatusCommand.class, TopCommand.class, StatCommand.class, MembersCommand.class).forEach(line::addSubcommand);
+        line.addSubcommand("completion", new AutoComplete.GenerateCompletion()).addSubcommand(new CommandLine.HelpCommand());
+        line.getSubcommands().get("completion").getCommandSpec().usageMessage()
+                .description("Prints the completion for bash and zsh: source <(leasehold completion)");
+        line.getCommandSpec().usageMessage().exitCodeListHeading("Exit status:%n").exitCodeList(ExitStatus.meanings());
+        setVersion(line, "leasehold " + version());
+        // A value may begin with @.
+        return line.setExpandAtFiles(false).registerConverter(Duration.class, LeaseholdMain::time).setUsageHelpAutoWidth(true)
+                .setExecutionExceptionHandler((failure, command, _) -> report(failure, command));
+    }
+
+    private static Duration time(String text) {
+        try {
+            return TimeSpan.parse(text);
+        } catch (IllegalArgumentException e) {
+            CommandLine.TypeConversionException explained = new CommandLine.TypeConversionException(e.getMessage());
+            explained.initCause(e);
+            throw explained;
+        }
+    }
+
+    private static void setVersion(CommandLine line, String version) {
+        line.getCommandSpec().version(version);
+        line.getSubcommands().values().forEach(command -> setVersion(command, version));
+    }
+
+    private static String version() {
+        try (InputStream in = Objects.requireNonNull(LeaseholdMain.class.getResourceAsStream("version.txt"))) {
+            return new String(in.readAllBytes(), UTF_8).strip();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /// What a person did wrong, or a node that is not there, needs no stack trace.
+    static int report(Exception failure, CommandLine command) {
+        String name = command.getCommandSpec().qualifiedName().substring(command.getCommandSpec().root().name().length()).strip();
+        String message = switch (failure) {
+            case NoSuchFileException missing -> missing.getFile() + ": no such file or directory";
+            case java.nio.file.AccessDeniedException denied -> denied.getFile() + ": permission denied";
+            default -> Objects.requireNonNullElse(failure.getMessage(), failure.toString());
+        };
+        command.getErr().println(name + ": " + Terminal.harmless(message));
+        return ExitStatus.of(failure).code;
+    }
+
+    @Override
+    public Integer call() {
+        spec.commandLine().usage(spec.commandLine().getErr());
+        return ExitStatus.USAGE.code;
+    }
+}

@@ -1,0 +1,87 @@
+package io.leasehold.tools;
+
+import io.leasehold.structures.Codec;
+import io.leasehold.structures.QueueOptions;
+import io.leasehold.structures.StructureInfo;
+import io.leasehold.structures.StructureInfo.Kind;
+import java.io.IOException;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+/// The commands that take a structure as a whole.
+final class NameCommands {
+    private NameCommands() {
+    }
+
+    private static Map<String, Object> fields(StructureInfo info) {
+        Map<String, Object> fields = new LinkedHashMap<>();
+        fields.put("name", info.name());
+        fields.put("kind", info.kind().toString());
+        fields.put("codecs", info.codecs());
+        fields.put("replicas", info.replicas());
+        if (info.partitions() > 1) {
+            fields.put("partitions", info.partitions());
+        }
+        if (info.capacity() > 0 && (info.kind() != Kind.QUEUE || info.capacity() != QueueOptions.UNBOUNDED)) {
+            fields.put("capacity", info.capacity());
+        }
+        if (!info.visibility().isZero()) {
+            fields.put("visibilityMillis", info.visibility().toMillis());
+        }
+        if (info.bytes() > 0) {
+            fields.put("bytes", info.bytes());
+        }
+        return fields;
+    }
+
+    @Command(name = "ls", description = "Lists the structures that the client may read. A cluster has other names than each of its nodes.")
+    static int list(@Mixin Client io) throws IOException, InterruptedException {
+        return io.run(client -> {
+            List<StructureInfo> all = client.list();
+            if (io.isJson()) {
+                all.forEach(info -> io.print(fields(info), 0));
+                return ExitStatus.OK;
+            }
+            Table table = new Table("NAME", "KIND", "CODECS", "REPLICAS", "MEMORY");
+            all.forEach(info -> table.row(List.of(Terminal.quoted(info.name()), info.kind().toString(),
+                    info.codecs().isEmpty() ? "-" : Terminal.quoted(String.join(", ", info.codecs())),
+                    info.replicas() == 0 ? "-" : String.valueOf(info.replicas()), info.bytes() == 0 ? "-" : Quantity.bytes(info.bytes()))));
+            table.lines().forEach(io::println);
+            return ExitStatus.OK;
+        });
+    }
+
+    @Command(name = "info", description = "Shows what a structure is, and how much it holds.")
+    static int info(@Mixin Client io, @Parameters(paramLabel = "NAME") String name) throws IOException, InterruptedException {
+        return io.run(client -> {
+            StructureInfo info = Client.require(client, name);
+            Map<String, Object> fields = fields(info);
+            List<Codec<byte[]>> codecs = info.codecs().stream().map(Codec::raw).toList();
+            switch (info.kind()) {
+                case MAP -> fields.put("size", client.map(name, codecs.getFirst(), codecs.getLast()).open().mappingCount());
+                case QUEUE -> fields.put("size", client.queue(name, codecs.getFirst()).open().size());
+                case COUNTER -> fields.put("value", client.counter(name).open().get());
+                case MEMORY, LOCK, OTHER -> { }
+            }
+            if (io.isJson()) {
+                io.print(fields, 0);
+            } else {
+                fields.forEach((field, value) -> io.println(field + ": " + Terminal.quoted(value.toString())));
+            }
+            return ExitStatus.OK;
+        });
+    }
+
+    @Command(name = "destroy", description = "Destroys a structure with all that it holds.")
+    static int destroy(@Mixin Client io, @Parameters(paramLabel = "NAME") String name) throws IOException, InterruptedException {
+        return io.run(client -> {
+            client.destroy(Client.require(client, name));
+            io.print(Map.of("destroyed", true), 0);
+            return ExitStatus.OK;
+        });
+    }
+}

@@ -1,0 +1,94 @@
+package io.leasehold.tools.dump;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.common.hash.Hashing;
+import com.google.common.hash.HashingOutputStream;
+import io.leasehold.structures.StructureInfo;
+import java.io.BufferedOutputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.util.List;
+
+/// Writes the dump format 1. Numbers are big-endian, and `bytes` is an i32 with that many bytes.
+///
+/// ```
+/// dump      = "LHDUMP" version:u16 (structure (entry | piece)*)* 0:u8 sha256:32     the digest is of all bytes before it
+/// structure = 1:u8 kind:u8 name:bytes codec:bytes* capacity:i64 visibilityNanos:i64 replicas:i32 partitions:i32
+/// entry     = 2:u8 key:bytes value:bytes expiryMillis:i64
+/// piece     = 3:u8 bytes
+/// ```
+///
+/// The kinds are map 1, with two codecs; queue 2, with one; counter 3 and memory 4, with none.
+public final class DumpWriter {
+    static final String MAGIC = "LHDUMP";
+    static final int VERSION = 1;
+    static final int END = 0;
+    static final int STRUCTURE = 1;
+    static final int ENTRY = 2;
+    static final int PIECE = 3;
+    /// By their codes, from 1.
+    static final List<StructureInfo.Kind> KINDS = List.of(StructureInfo.Kind.MAP, StructureInfo.Kind.QUEUE, StructureInfo.Kind.COUNTER,
+            StructureInfo.Kind.MEMORY);
+
+    private final OutputStream buffered;
+    private final HashingOutputStream digested;
+    private final DataOutputStream out;
+
+    /// Writes the header. The caller closes `target`.
+    public DumpWriter(OutputStream target) throws IOException {
+        buffered = new BufferedOutputStream(target, 1 << 16);
+        digested = new HashingOutputStream(Hashing.sha256(), buffered);
+        out = new DataOutputStream(digested);
+        out.writeBytes(MAGIC);
+        out.writeShort(VERSION);
+    }
+
+    /// @throws UncheckedIOException if it cannot
+    public void write(Item item) {
+        try {
+            switch (item) {
+                case Item.Structure structure -> writeStructure(structure);
+                case Item.Entry entry -> {
+                    out.writeByte(ENTRY);
+                    writeBytes(entry.key());
+                    writeBytes(entry.value());
+                    out.writeLong(entry.expiryMillis());
+                }
+                case Item.Bytes piece -> {
+                    out.writeByte(PIECE);
+                    writeBytes(piece.bytes());
+                }
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException("the dump cannot be written: " + e.getMessage(), e);
+        }
+    }
+
+    private void writeStructure(Item.Structure structure) throws IOException {
+        out.writeByte(STRUCTURE);
+        out.writeByte(KINDS.indexOf(structure.kind()) + 1);
+        writeBytes(structure.name().getBytes(UTF_8));
+        for (String codec : structure.codecs()) {
+            writeBytes(codec.getBytes(UTF_8));
+        }
+        out.writeLong(structure.capacity());
+        out.writeLong(structure.visibility().toNanos());
+        out.writeInt(structure.replicas());
+        out.writeInt(structure.partitions());
+    }
+
+    private void writeBytes(byte[] bytes) throws IOException {
+        out.writeInt(bytes.length);
+        out.write(bytes);
+    }
+
+    /// Writes the end and the digest, without which no reader takes the dump.
+    public void finish() throws IOException {
+        out.writeByte(END);
+        buffered.write(digested.hash().asBytes());
+        buffered.flush();
+    }
+}

@@ -1,0 +1,65 @@
+package io.leasehold.tools.dump;
+
+import java.util.Locale;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+
+/// Counts what a dump or a restore has done, and reports that every two seconds. Not thread-safe.
+public final class Progress {
+    private static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+    private final Consumer<String> report;
+    private final LongSupplier clock;
+    private long reportedNanos;
+    private String current = "";
+    private long structures;
+    private long items;
+    private long expired;
+
+    public Progress(Consumer<String> report, LongSupplier clock) {
+        this.report = report;
+        this.clock = clock;
+        reportedNanos = clock.getAsLong();
+    }
+
+    void count(Item item) {
+        if (item instanceof Item.Structure structure) {
+            current = structure.toString();
+            structures++;
+        } else {
+            items++;
+        }
+        if (clock.getAsLong() - reportedNanos >= INTERVAL_NANOS) {
+            reportedNanos = clock.getAsLong();
+            report.accept(summary() + " so far, now in " + current);
+        }
+    }
+
+    void countExpired() {
+        expired++;
+    }
+
+    void warn(String text) {
+        report.accept(text);
+    }
+
+    public long structures() {
+        return structures;
+    }
+
+    /// The entries, elements, counters and pieces of memory.
+    public long items() {
+        return items;
+    }
+
+    /// The entries that were not restored, because their time had passed.
+    public long expired() {
+        return expired;
+    }
+
+    public String summary() {
+        return String.format(Locale.ROOT, "%,d structures with %,d items", structures, items)
+                + (expired == 0 ? "" : String.format(Locale.ROOT, ", of which %,d had expired", expired));
+    }
+}

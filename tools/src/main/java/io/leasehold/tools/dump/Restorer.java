@@ -1,0 +1,239 @@
+package io.leasehold.tools.dump;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.common.base.Preconditions;
+import com.google.common.primitives.Longs;
+import io.leasehold.lease.OutcomeUnknownException;
+import io.leasehold.structures.Codec;
+import io.leasehold.structures.CounterBuilder;
+import io.leasehold.structures.Leasehold;
+import io.leasehold.structures.MapBatch;
+import io.leasehold.structures.MapOptions;
+import io.leasehold.structures.Members;
+import io.leasehold.structures.QueueBuilder;
+import io.leasehold.structures.QueueOptions;
+import io.leasehold.structures.RemoteAtomicLong;
+import io.leasehold.structures.RemoteHashMap;
+import io.leasehold.structures.RemoteQueue;
+import io.leasehold.structures.StructureInfo;
+import io.leasehold.structures.StructureInfo.Kind;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/// Creates the structures of a dump. It changes nothing unless the whole file is intact, and holds only one batch at a time.
+public final class Restorer {
+    private static final int BATCH_ITEMS = 1024;
+    private static final int BATCH_BYTES = 4 << 20;
+    private static final int REPLICATED_NAME_BYTES_MAX = 200;
+    /// A load outlasts a fail-over, and a snapshot on a busy node.
+    private static final Duration TIMEOUT = Duration.ofMinutes(1);
+
+    private final Leasehold client;
+    private final InstantSource clock;
+    private final Progress progress;
+    private final Optional<Integer> replicas;
+    private final boolean replaces;
+    private final List<Item> batch = new ArrayList<>();
+    private long batchBytes;
+    private @Nullable Target target;
+
+    /// A structure that is being filled.
+    private record Target(Item.Structure structure, Consumer<List<Item>> fill, Runnable close) {
+    }
+
+    /// @param replicas for all structures; empty for as many as each had
+    /// @param replaces whether to destroy a structure that has the name of one in the dump
+    public Restorer(Leasehold client, InstantSource clock, Progress progress, Optional<Integer> replicas, boolean replaces) {
+        this.client = client;
+        this.clock = clock;
+        this.progress = progress;
+        this.replicas = replicas;
+        this.replaces = replaces;
+    }
+
+    /// Restores a file. It reads that twice, so it first copies a pipe to a temporary file.
+    public void read(Path file) throws IOException {
+        if (Files.isRegularFile(file)) {
+            read(file, file);
+            return;
+        }
+        Path copy = Files.createTempFile("leasehold-restore", ".dump");
+        copy.toFile().deleteOnExit();
+        try (InputStream in = Files.newInputStream(file); OutputStream out = Files.newOutputStream(copy)) {
+            in.transferTo(out);
+            read(copy, file);
+        } finally {
+            Files.deleteIfExists(copy);
+        }
+    }
+
+    /// Both passes use one descriptor, so a newer dump that takes the name meanwhile does no harm.
+    private void read(Path file, Path shown) throws IOException {
+        try (FileChannel channel = FileChannel.open(file)) {
+            List<Item.Structure> structures;
+            try {
+                structures = DumpReader.verify(Channels.newInputStream(channel));
+            } catch (IOException e) {
+                throw new IOException(shown + " was not restored, and nothing has changed: " + e.getMessage(), e);
+            }
+            check(structures);
+            try {
+                DumpReader.read(Channels.newInputStream(channel.position(0)), this::take);
+                finishTarget();
+            } catch (IOException | RuntimeException e) {
+                if (target == null && !replaces && e instanceof RuntimeException unchanged) {
+                    throw unchanged;
+                }
+                throw OutcomeUnknownException.of("the restore stopped" + (target == null ? "" : " at the " + target.structure)
+                        + "; repeat it with --replace. The cause: " + e.getMessage(), e);
+            }
+        }
+    }
+
+    private int replicasOf(Item.Structure structure) {
+        return replicas.orElse(structure.replicas());
+    }
+
+    private void check(List<Item.Structure> structures) {
+        long durable = !client.session().isDurable() ? 0
+                : client.members().list().stream().filter(member -> member.state() == Members.State.ACTIVE).count();
+        for (Item.Structure structure : structures) {
+            int wanted = replicasOf(structure);
+            Preconditions.checkArgument(wanted <= durable, "the %s needs %s durable nodes, and there are %s; see --replicas", structure,
+                    wanted, durable);
+            Preconditions.checkArgument(wanted == 0 || structure.name().getBytes(UTF_8).length <= REPLICATED_NAME_BYTES_MAX,
+                    "the name of the %s is too long for replicas", structure);
+            if (!replaces && rivalOf(structure).isPresent()) {
+                throw new IllegalStateException("'" + structure.name() + "' exists, and nothing has changed; add --replace to destroy it");
+            }
+        }
+        // Volatile memory has names of its own, and replicated memory shares those of the structures.
+        Preconditions.checkArgument(structures.stream().map(one -> List.of(one.name(), isPlainMemory(one))).distinct().count()
+                == structures.size(), "two structures of the dump would have the same name");
+    }
+
+    private boolean isPlainMemory(Item.Structure structure) {
+        return structure.kind() == Kind.MEMORY && replicasOf(structure) == 0;
+    }
+
+    /// What would be in the way of a structure.
+    private Optional<StructureInfo> rivalOf(Item.Structure structure) {
+        return client.describe(structure.name()).filter(found -> found.kind() != Kind.LOCK
+                && (found.replicas() > 0 || (found.kind() == Kind.MEMORY) == (structure.kind() == Kind.MEMORY)));
+    }
+
+    private void take(Item item) {
+        progress.count(item);
+        if (item instanceof Item.Structure structure) {
+            finishTarget();
+            if (replaces) {
+                rivalOf(structure).ifPresent(client::destroy);
+            }
+            target = open(structure, replicasOf(structure));
+            return;
+        }
+        batch.add(item);
+        batchBytes += item instanceof Item.Entry entry ? entry.key().length + entry.value().length : ((Item.Bytes) item).bytes().length;
+        if (batch.size() == BATCH_ITEMS || batchBytes >= BATCH_BYTES) {
+            flush();
+        }
+    }
+
+    private void flush() {
+        Objects.requireNonNull(target).fill.accept(batch);
+        batch.clear();
+        batchBytes = 0;
+    }
+
+    private void finishTarget() {
+        if (target != null) {
+            flush();
+            target.close.run();
+        }
+    }
+
+    private static List<byte[]> bytesOf(List<Item> items) {
+        return items.stream().map(item -> ((Item.Bytes) item).bytes()).toList();
+    }
+
+    private Target open(Item.Structure structure, int copies) {
+        return switch (structure.kind()) {
+            case MAP -> openMap(structure, copies);
+            case QUEUE -> openQueue(structure, copies);
+            case COUNTER -> {
+                CounterBuilder builder = client.counter(structure.name()).timeout(TIMEOUT);
+                RemoteAtomicLong counter = (copies == 0 ? builder : builder.replicas(copies)).open();
+                yield new Target(structure, items -> bytesOf(items).forEach(value -> counter.set(Longs.fromByteArray(value))), counter::close);
+            }
+            case MEMORY -> {
+                Pieces memory = new Pieces(client, structure.name(), structure.capacity(), copies);
+                AtomicLong offset = new AtomicLong();
+                yield new Target(structure, items -> bytesOf(items).forEach(piece -> memory.writeUnlessZero(offset.getAndAdd(piece.length),
+                        piece)), () -> { });
+            }
+            case LOCK, OTHER -> throw new IllegalStateException("no dump holds the " + structure);
+        };
+    }
+
+    private Target openMap(Item.Structure structure, int copies) {
+        var builder = client.map(structure.name(), Codec.raw(structure.codecs().getFirst()), Codec.raw(structure.codecs().getLast()))
+                .options(MapOptions.defaults().withLocationCacheEntries(0)).timeout(TIMEOUT);
+        RemoteHashMap<byte[], byte[]> map = (copies == 0 ? builder : builder.replicas(copies).partitions(structure.partitions())).open();
+        return new Target(structure, items -> {
+            MapBatch<byte[], byte[]> sets = map.batch();
+            for (Item item : items) {
+                Item.Entry entry = (Item.Entry) item;
+                long now = clock.millis();
+                if (entry.expiryMillis() == 0 || entry.expiryMillis() > now) {
+                    sets.set(entry.key(), entry.value(), Duration.ofMillis(Math.min(entry.expiryMillis() == 0 ? 0 : entry.expiryMillis() - now,
+                            MapOptions.TIME_TO_LIVE_MAX.toMillis())));
+                } else {
+                    progress.countExpired();
+                }
+            }
+            sets.load();
+        }, map::close);
+    }
+
+    private Target openQueue(Item.Structure structure, int copies) {
+        QueueOptions options = QueueOptions.bounded((int) structure.capacity()).withTimeout(TIMEOUT);
+        QueueBuilder<byte[]> builder = client.queue(structure.name(), Codec.raw(structure.codecs().getFirst()))
+                .options(structure.visibility().isZero() ? options : options.acknowledged(structure.visibility()));
+        RemoteQueue<byte[]> queue = (copies == 0 ? builder : builder.replicas(copies)).open();
+        AtomicLong room = new AtomicLong(structure.capacity());
+        return new Target(structure, items -> {
+            List<byte[]> elements = bytesOf(items);
+            int fitting = (int) Math.clamp(room.getAndAdd(-elements.size()), 0, elements.size());
+            queue.addAll(elements.subList(0, fitting));
+            elements.subList(fitting, elements.size()).forEach(element -> putWhenThereIsRoom(queue, element));
+        }, queue::close);
+    }
+
+    /// A bounded queue may have held more than its capacity, with the elements that consumers had not acknowledged.
+    private void putWhenThereIsRoom(RemoteQueue<byte[]> queue, byte[] element) {
+        try {
+            if (!queue.offer(element)) {
+                progress.warn("queue '" + queue.name() + "' is full, and the restore waits until a consumer makes room");
+                queue.put(element);
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IllegalStateException("the restore was interrupted", e);
+        }
+    }
+}

@@ -1,0 +1,151 @@
+package io.leasehold.tools.monitor;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.common.base.Strings;
+import com.google.common.net.InetAddresses;
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
+import io.leasehold.lease.AccessPolicy;
+import io.leasehold.lease.MemoryNode;
+import io.leasehold.lease.NodeMetrics;
+import io.leasehold.lease.NodeMonitor;
+import io.leasehold.lease.NodeOptions;
+import io.leasehold.lease.NodeSettings;
+import io.leasehold.lease.SessionOptions;
+import io.leasehold.structures.Leasehold;
+import io.leasehold.structures.Members;
+import io.micrometer.core.instrument.MultiGauge;
+import io.micrometer.core.instrument.Tags;
+import io.micrometer.core.instrument.binder.jvm.JvmMemoryMetrics;
+import io.micrometer.prometheusmetrics.PrometheusConfig;
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetSocketAddress;
+import java.time.InstantSource;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
+
+/// Serves `/metrics`, `/health` and the status page of one node. It changes nothing, and asks nobody who they are.
+public final class MonitorServer implements NodeMonitor {
+    private static final String TEXT = "text/plain; charset=utf-8";
+    /// The page has no script, and loads nothing.
+    private static final String CONTENT_POLICY = "default-src 'none'; style-src 'unsafe-inline'; img-src data:; frame-ancestors 'none'";
+
+    private final HttpServer server;
+    private final NodeView view;
+    private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+    private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+    private final Map<MultiGauge, ToLongFunction<Members.Replica>> replicaGauges = new LinkedHashMap<>();
+
+    /// What [java.util.ServiceLoader] finds.
+    public static final class Starter implements Factory {
+        /// For the service loader.
+        public Starter() {
+        }
+
+        @Override
+        public NodeMonitor start(MemoryNode node, NodeOptions options, NodeSettings settings, InetSocketAddress address) {
+            Leasehold client = Leasehold.builder().nodes(node.address().toString()).tls(settings.tls()).options(SessionOptions.defaults()
+                    .withDevice(options.device().withAddress(options.device().host(), 0)).withSpareQueuePairs(1)
+                    .withPrincipal(AccessPolicy.NODE_PRINCIPAL)).connect();
+            try {
+                return new MonitorServer(HttpServer.create(address, 0), new NodeView(node, client, InstantSource.system())).start();
+            } catch (IOException e) {
+                client.close();
+                throw new UncheckedIOException("--http cannot listen at " + address.getHostString() + ":" + address.getPort() + ": "
+                        + e.getMessage(), e);
+            }
+        }
+    }
+
+    private record Response(int status, String type, String body) {
+    }
+
+    private MonitorServer(HttpServer server, NodeView view) {
+        this.server = server;
+        this.view = view;
+    }
+
+    private MonitorServer start() {
+        new NodeMetrics(view.node()).bindTo(registry);
+        new JvmMemoryMetrics().bindTo(registry);
+        gauge("leader", "1 if this node leads the group", replica -> replica.leader() == view.node().number() ? 1 : 0);
+        gauge("term", "the term of the group, which grows with each election", Members.Replica::term);
+        gauge("lag.entries", "how many entries fewer this replica has applied than the furthest", Members.Replica::lag);
+        gauge("stored.bytes", "what the structures of this replica store", Members.Replica::storedBytes);
+        view.start();
+        server.setExecutor(threads);
+        server.createContext("/", this::serve);
+        server.start();
+        return this;
+    }
+
+    private void gauge(String name, String description, ToLongFunction<Members.Replica> value) {
+        replicaGauges.put(MultiGauge.builder("leasehold.replica." + name).description(description)
+                .tag("node", String.valueOf(view.node().number())).register(registry), value);
+    }
+
+    private synchronized String metrics() {
+        List<Members.Replica> replicas = view.ownReplicas();
+        replicaGauges.forEach((gauge, value) -> gauge.register(replicas.stream().<MultiGauge.Row<?>>map(
+                replica -> MultiGauge.Row.of(Tags.of("group", String.valueOf(replica.group())), value.applyAsLong(replica))).toList(), true));
+        return registry.scrape();
+    }
+
+    private void serve(HttpExchange exchange) throws IOException {
+        try (exchange) {
+            Response response = respond(exchange);
+            byte[] body = exchange.getRequestMethod().equals("HEAD") ? new byte[0] : response.body.getBytes(UTF_8);
+            Map.of("Content-Type", response.type, "Content-Security-Policy", CONTENT_POLICY, "X-Content-Type-Options", "nosniff",
+                    "Cache-Control", "no-store", "Allow", "GET, HEAD").forEach(exchange.getResponseHeaders()::set);
+            exchange.sendResponseHeaders(response.status, body.length == 0 ? -1 : body.length);
+            exchange.getResponseBody().write(body);
+        }
+    }
+
+    private Response respond(HttpExchange exchange) {
+        if (!Set.of("GET", "HEAD").contains(exchange.getRequestMethod())) {
+            return new Response(405, TEXT, "only GET and HEAD are allowed\n");
+        }
+        if (!isMeantForThisServer(exchange.getRequestHeaders().getFirst("Host"))) {
+            return new Response(421, TEXT, "a server on the loopback address answers only for localhost, or for an IP address\n");
+        }
+        return switch (exchange.getRequestURI().getPath()) {
+            case "/" -> new Response(200, "text/html; charset=utf-8", StatusPage.of(view));
+            case "/metrics" -> new Response(200, "text/plain; version=0.0.4; charset=utf-8", metrics());
+            case "/health" -> {
+                String trouble = view.trouble();
+                yield trouble.isEmpty() ? new Response(200, TEXT, "ok\n") : new Response(503, TEXT, trouble + "\n");
+            }
+            default -> new Response(404, TEXT, "there are only /, /health and /metrics\n");
+        };
+    }
+
+    /// Any web site can point its name at the loopback address, and then read from there through the operator's browser.
+    private boolean isMeantForThisServer(@Nullable String header) {
+        String host = Strings.nullToEmpty(header).replaceFirst(":\\d*$", "");
+        return !address().getAddress().isLoopbackAddress() || host.isEmpty() || host.equalsIgnoreCase("localhost")
+                || InetAddresses.isUriInetAddress(host);
+    }
+
+    @Override
+    public InetSocketAddress address() {
+        return server.getAddress();
+    }
+
+    @Override
+    public void close() {
+        server.stop(0);
+        threads.shutdownNow();
+        registry.close();
+        view.close();
+    }
+}

@@ -1,0 +1,2 @@
+/// The HTTP server of `node --http`.
+package io.leasehold.tools.monitor;
