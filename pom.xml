@@ -12,6 +12,7 @@
 
   <!-- Dependencies point down only: see the table of modules in the architecture. -->
   <modules>
+    <module>bom</module>
     <module>test-support</module>
     <module>rdma-core</module>
     <module>testkit</module>
@@ -46,6 +47,7 @@
     <disni.version>2.1</disni.version>
     <guava.version>33.8.0-jre</guava.version>
     <hash4j.version>0.31.0</hash4j.version>
+    <jackson.version>2.21.9</jackson.version>
     <jmh.version>1.37</jmh.version>
     <!-- Stays at 1.9.3: later releases carry other terms of use. -->
     <jqwik.version>1.9.3</jqwik.version>
@@ -65,6 +67,7 @@
       <dependency><groupId>io.leasehold</groupId><artifactId>leasehold-lease</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.leasehold</groupId><artifactId>leasehold-structures</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.leasehold</groupId><artifactId>leasehold-replication</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.leasehold</groupId><artifactId>leasehold-tools</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.leasehold</groupId><artifactId>leasehold-testkit</artifactId><version>${project.version}</version></dependency>
 
       <!-- Unit tests; the BOM also holds the JUnit Platform that jqwik runs on at one version. -->
@@ -123,6 +126,7 @@
         <plugin><artifactId>maven-dependency-plugin</artifactId><version>3.11.0</version></plugin>
         <plugin><artifactId>maven-jar-plugin</artifactId><version>3.5.1</version></plugin>
         <plugin><artifactId>maven-javadoc-plugin</artifactId><version>3.12.0</version></plugin>
+        <plugin><artifactId>maven-source-plugin</artifactId><version>3.4.0</version></plugin>
         <plugin><artifactId>maven-shade-plugin</artifactId><version>3.6.2</version></plugin>
 
         <!-- Maven may run on 17; everything is compiled and tested by JDK 25. -->
@@ -256,6 +260,31 @@
                 </configuration>
               </execution>
             </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- What bin/package adds to each jar. -->
+      <id>release</id>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-source-plugin</artifactId>
+            <executions><execution><goals><goal>jar-no-fork</goal></goals></execution></executions>
+          </plugin>
+          <plugin>
+            <artifactId>maven-javadoc-plugin</artifactId>
+            <executions><execution><goals><goal>jar</goal></goals></execution></executions>
+            <configuration>
+              <!-- The class path, because the jars of Ratis cannot be modules. -->
+              <legacyMode>true</legacyMode>
+              <excludePackageNames>*.internal:*.internal.*</excludePackageNames>
+              <doclint>none</doclint>
+              <quiet>true</quiet>
+              <detectOfflineLinks>false</detectOfflineLinks>
+              <additionalJOptions>-J-XX:TieredStopAtLevel=1</additionalJOptions>
+            </configuration>
           </plugin>
         </plugins>
       </build>

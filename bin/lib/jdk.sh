@@ -40,3 +40,8 @@ prepare_maven() {
   # Maven's own libraries use Unsafe, and JDK 25 would warn of that in each run.
   export MAVEN_OPTS="--sun-misc-unsafe-memory-access=allow ${MAVEN_OPTS:-}"
 }
+
+# use_utf8_unless_told: without a locale, as under cron, Java would garble each argument that is not ASCII.
+use_utf8_unless_told() {
+  if [[ -z "${LC_ALL:-}${LC_CTYPE:-}" && "${LANG:-C}" =~ ^(C|POSIX)$ ]]; then export LC_CTYPE=C.UTF-8; fi
+}
