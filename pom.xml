@@ -277,8 +277,6 @@
             <artifactId>maven-javadoc-plugin</artifactId>
             <executions><execution><goals><goal>jar</goal></goals></execution></executions>
             <configuration>
-              <!-- The class path, because the jars of Ratis cannot be modules. -->
-              <legacyMode>true</legacyMode>
               <excludePackageNames>*.internal:*.internal.*</excludePackageNames>
               <doclint>none</doclint>
               <quiet>true</quiet>

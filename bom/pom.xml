@@ -13,12 +13,20 @@
 
   <dependencyManagement>
     <dependencies>
-      <dependency><groupId>io.leasehold</groupId><artifactId>leasehold-rdma-core</artifactId><version>${project.version}</version></dependency>
+      <dependency>
+        <groupId>io.leasehold</groupId><artifactId>leasehold-rdma-core</artifactId><version>${project.version}</version>
+      </dependency>
       <dependency><groupId>io.leasehold</groupId><artifactId>leasehold-lease</artifactId><version>${project.version}</version></dependency>
-      <dependency><groupId>io.leasehold</groupId><artifactId>leasehold-structures</artifactId><version>${project.version}</version></dependency>
-      <dependency><groupId>io.leasehold</groupId><artifactId>leasehold-replication</artifactId><version>${project.version}</version></dependency>
+      <dependency>
+        <groupId>io.leasehold</groupId><artifactId>leasehold-structures</artifactId><version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.leasehold</groupId><artifactId>leasehold-replication</artifactId><version>${project.version}</version>
+      </dependency>
       <dependency><groupId>io.leasehold</groupId><artifactId>leasehold-tools</artifactId><version>${project.version}</version></dependency>
-      <dependency><groupId>io.leasehold</groupId><artifactId>leasehold-testkit</artifactId><version>${project.version}</version></dependency>
+      <dependency>
+        <groupId>io.leasehold</groupId><artifactId>leasehold-testkit</artifactId><version>${project.version}</version>
+      </dependency>
     </dependencies>
   </dependencyManagement>
 

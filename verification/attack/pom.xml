@@ -27,6 +27,11 @@
       <artifactId>leasehold-examples</artifactId>
       <version>${project.version}</version>
     </dependency>
+    <!-- The reader of dumps is a target of the fuzzer. -->
+    <dependency>
+      <groupId>io.leasehold</groupId>
+      <artifactId>leasehold-tools</artifactId>
+    </dependency>
     <!-- Devices that lie, to show that an attack bites. -->
     <dependency>
       <groupId>io.leasehold</groupId>

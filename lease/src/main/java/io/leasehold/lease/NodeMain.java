@@ -138,7 +138,8 @@ public final class NodeMain {
             }
             out.println("leasehold node " + arguments.node() + " at " + node.advertisedAddress() + ", " + arguments.memoryText()
                     + (arguments.data() == null ? "" : ", data in " + arguments.data()) + (monitor == null ? ""
-                    : ", status at http://" + InetAddresses.toUriString(monitor.address().getAddress()) + ":" + monitor.address().getPort()));
+                    : ", status at http://" + InetAddresses.toUriString(monitor.address().getAddress()) + ":"
+                            + monitor.address().getPort()));
             out.flush();
             if (arguments.untilStdinCloses()) {
                 Thread.ofPlatform().daemon().name("leasehold-node-stdin").start(() -> drain(in, asked));

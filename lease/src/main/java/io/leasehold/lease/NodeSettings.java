@@ -32,7 +32,8 @@ public final class NodeSettings {
 
     EndpointAddress advertised(EndpointAddress listening) {
         return advertised == null ? listening
-                : new EndpointAddress(listening.provider(), advertised.host(), advertised.port().orElse(listening.port()), listening.device());
+                : new EndpointAddress(listening.provider(), advertised.host(), advertised.port().orElse(listening.port()),
+                        listening.device());
     }
 
     /// Collects the settings. Not thread-safe.

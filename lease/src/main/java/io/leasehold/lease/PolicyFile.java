@@ -22,9 +22,9 @@ import java.util.stream.Stream;
 /// shop    quota  memory=512m sessions=20 leases=5000
 /// ```
 ///
-/// `read` opens, reads and lists. `write` also creates and changes. `admin` also destroys, and on `leasehold/members` it changes the members
-/// of a cluster. In a name, `*` stands for any text; as a principal, it stands for all. A principal has the rights of all lines that match
-/// it, and its own quota, or else that of `*`. [AccessPolicy#NODE_PRINCIPAL] needs no line.
+/// `read` opens, reads and lists. `write` also creates and changes. `admin` also destroys, and on `leasehold/members` it changes the
+/// members of a cluster. In a name, `*` stands for any text; as a principal, it stands for all. A principal has the rights of all lines
+/// that match it, and its own quota, or else that of `*`. [AccessPolicy#NODE_PRINCIPAL] needs no line.
 public final class PolicyFile implements AccessPolicy {
     private static final String ANY = "*";
     private static final String RESERVED_PREFIX = "leasehold/";
@@ -69,7 +69,8 @@ public final class PolicyFile implements AccessPolicy {
     }
 
     private void add(List<String> words) {
-        Preconditions.checkArgument(words.size() >= 3, "expected a principal, then read, write, admin or quota, and then what it applies to");
+        Preconditions.checkArgument(words.size() >= 3,
+                "expected a principal, then read, write, admin or quota, and then what it applies to");
         String principal = words.getFirst();
         Preconditions.checkArgument(principal.equals(ANY) || !principal.contains(ANY), "a principal is a name, or * alone");
         List<String> rest = words.subList(2, words.size());
@@ -136,6 +137,7 @@ public final class PolicyFile implements AccessPolicy {
 
     @Override
     public Quota quota(String principal) {
-        return quotas.getOrDefault(principal, principal.equals(NODE_PRINCIPAL) ? Quota.UNLIMITED : quotas.getOrDefault(ANY, Quota.UNLIMITED));
+        return quotas.getOrDefault(principal, principal.equals(NODE_PRINCIPAL) ? Quota.UNLIMITED
+                : quotas.getOrDefault(ANY, Quota.UNLIMITED));
     }
 }

@@ -77,8 +77,8 @@ public final class Session implements AutoCloseable {
         return connect(node, options, Tls.NONE);
     }
 
-    /// As [#connect(EndpointAddress, SessionOptions)], with TLS. At a node that authenticates, the session has the principal that it proves,
-    /// and `options` must name that one or none.
+    /// As [#connect(EndpointAddress, SessionOptions)], with TLS. At a node that authenticates, the session has the principal that it
+    /// proves, and `options` must name that one or none.
     ///
     /// @throws AccessDeniedException if either side does not accept the other's certificate or token
     public static Session connect(EndpointAddress node, SessionOptions options, Tls tls) {

@@ -186,7 +186,8 @@ public final class Tls {
             return acceptDigest(principal, digest(checkToken(secret)));
         }
 
-        /// Calls [#acceptToken] for each line `PRINCIPAL TOKEN` of a file. In place of a token it may have `sha256:` and the token's digest.
+        /// Calls [#acceptToken] for each line `PRINCIPAL TOKEN` of a file. In place of a token it may have `sha256:` and the token's
+        /// digest.
         public Builder acceptTokens(Path file) {
             int before = principals.size();
             WordFile.read(file, "lines of a principal and a token", words -> {

@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 
 /// Holds principals to their quotas of memory in replicated structures. Thread-safe.
 ///
-/// The log does not say who has created a structure, so a principal is charged with this node's replicas of all that it may write. The leader
-/// decides before it proposes, so the replicas need not agree on a policy.
+/// The log does not say who has created a structure, so a principal is charged with this node's replicas of all that it may write. The
+/// leader decides before it proposes, so the replicas need not agree on a policy.
 final class ReplicaQuotas {
     /// A count serves for so long, and what the principal proposes meanwhile is added to it.
     private static final Duration FRESH = Duration.ofMillis(100);

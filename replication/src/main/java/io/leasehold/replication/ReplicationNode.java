@@ -140,7 +140,8 @@ public final class ReplicationNode implements DurableNode {
         ClusterClient client = new ClusterClient(others, PEER_TIMEOUT, options.clock(), random);
         Neighbours neighbours = new Neighbours(self, others, options.clock());
         Admission admission = new Admission(data, client, members, members.isEmpty()
-                ? new HostPort(node.advertisedAddress().host(), OptionalInt.of(node.advertisedAddress().port())).text() : members.get(self));
+                ? new HostPort(node.advertisedAddress().host(), OptionalInt.of(node.advertisedAddress().port())).text()
+                        : members.get(self));
         Surroundings surroundings = new Surroundings(memory, options.clock(), wallClock, random,
                 group -> Math.min(roomBytes(), neighbours.roomBytes(group)), this::fail);
         if (data.identity().hasJoined()) {

@@ -61,7 +61,8 @@ final class Inventory {
         Optional<StructureInfo> replicated = Optional.empty();
         if (session.isDurable() && Spec.isName(name)) {
             ClusterClient client = ClusterClient.of(session, TIMEOUT);
-            replicated = client.onCatalogue(new Operation.Find(name), client.begin("looking '" + name + "' up")).structure().map(Inventory::of);
+            replicated = client.onCatalogue(new Operation.Find(name), client.begin("looking '" + name + "' up")).structure()
+                    .map(Inventory::of);
         }
         return replicated.or(() -> heap(name, 0)).or(() -> memory(name)).or(() -> memory(RemoteLock.PREFIX + name));
     }
@@ -96,7 +97,8 @@ final class Inventory {
             case COUNTER -> Kind.COUNTER;
             case MEMORY -> Kind.MEMORY;
         };
-        Shape shape = new Shape(spec.codecs(), kind == Kind.COUNTER ? 0 : spec.capacity(), Duration.of(spec.visibilityMicros(), ChronoUnit.MICROS));
+        Shape shape = new Shape(spec.codecs(), kind == Kind.COUNTER ? 0 : spec.capacity(),
+                Duration.of(spec.visibilityMicros(), ChronoUnit.MICROS));
         return new StructureInfo(spec.name(), kind, shape, structure.replicas(), structure.places().size(), 0);
     }
 

@@ -139,7 +139,8 @@ final class RecordForms {
 
     private static Constructor<?> canonicalConstructor(Class<?> type) {
         try {
-            return type.getDeclaredConstructor(Stream.of(type.getRecordComponents()).map(RecordComponent::getType).toArray(Class<?>[]::new));
+            return type.getDeclaredConstructor(Stream.of(type.getRecordComponents()).map(RecordComponent::getType)
+                    .toArray(Class<?>[]::new));
         } catch (NoSuchMethodException e) {
             throw new AssertionError("every record has a canonical constructor", e);
         }

@@ -56,7 +56,8 @@ final class Client {
     void print(Map<String, ?> fields, int shown) {
         if (json || shown > 0) {
             println(json ? Json.of(fields)
-                    : fields.values().stream().limit(shown).map(value -> Terminal.quoted(value.toString())).collect(Collectors.joining("\t")));
+                    : fields.values().stream().limit(shown).map(value -> Terminal.quoted(value.toString()))
+                            .collect(Collectors.joining("\t")));
         }
     }
 

@@ -26,7 +26,8 @@ final class Credentials {
     @Option(names = "--tls-key", paramLabel = "FILE", description = "its private key (default: the same file)")
     private @Nullable Path key;
 
-    @Option(names = "--token-file", paramLabel = "FILE", description = "holds the client's token (default with TLS: $" + TOKEN_VARIABLE + ")")
+    @Option(names = "--token-file", paramLabel = "FILE", description = "holds the client's token (default with TLS: $" + TOKEN_VARIABLE
+            + ")")
     private @Nullable Path tokenFile;
 
     @Option(names = "--principal", paramLabel = "NAME", description = "who the client is, at a node that does not authenticate")
@@ -40,7 +41,8 @@ final class Credentials {
         Tls.Builder tls = Tls.builder();
         Optional.ofNullable(authorities).ifPresent(tls::trust);
         Optional.ofNullable(chain).ifPresent(own -> tls.certificate(own, key != null ? key : own));
-        Optional.ofNullable(tokenFile != null ? WordFile.text(tokenFile, "a token").strip() : Strings.emptyToNull(System.getenv(TOKEN_VARIABLE)))
+        Optional.ofNullable(tokenFile != null ? WordFile.text(tokenFile, "a token").strip()
+                : Strings.emptyToNull(System.getenv(TOKEN_VARIABLE)))
                 .ifPresent(tls::token);
         return tls.build();
     }

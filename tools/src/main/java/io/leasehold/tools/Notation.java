@@ -19,7 +19,8 @@ record Notation(String codec) {
 
     /// The notation of a new structure.
     static Notation ofNew(String codec) {
-        Preconditions.checkArgument(Set.of("utf-8", "bytes", "int", "long", "uuid").contains(codec), "the codec '%s' is not %s", codec, KNOWN);
+        Preconditions.checkArgument(Set.of("utf-8", "bytes", "int", "long", "uuid").contains(codec), "the codec '%s' is not %s", codec,
+                KNOWN);
         return new Notation(codec);
     }
 

@@ -112,7 +112,8 @@ public final class DumpReader {
         String name = text(NAME_BYTES_MAX);
         List<String> codecs = kind == Kind.MAP ? List.of(text(CODEC_BYTES_MAX), text(CODEC_BYTES_MAX))
                 : kind == Kind.QUEUE ? List.of(text(CODEC_BYTES_MAX)) : List.of();
-        Item.Structure read = new Item.Structure(kind, name, codecs, in.readLong(), Duration.ofNanos(in.readLong()), in.readInt(), in.readInt());
+        Item.Structure read = new Item.Structure(kind, name, codecs, in.readLong(), Duration.ofNanos(in.readLong()), in.readInt(),
+                in.readInt());
         boolean hasCapacity = kind == Kind.QUEUE || kind == Kind.MEMORY;
         check(read.capacity() >= (hasCapacity ? 1 : 0) && (kind != Kind.QUEUE || read.capacity() <= Integer.MAX_VALUE)
                 && !read.visibility().isNegative() && read.replicas() >= 0 && read.partitions() >= 1 && read.partitions() <= PARTITIONS_MAX,

@@ -178,7 +178,8 @@ public final class Restorer {
             case COUNTER -> {
                 CounterBuilder builder = client.counter(structure.name()).timeout(TIMEOUT);
                 RemoteAtomicLong counter = (copies == 0 ? builder : builder.replicas(copies)).open();
-                yield new Target(structure, items -> bytesOf(items).forEach(value -> counter.set(Longs.fromByteArray(value))), counter::close);
+                yield new Target(structure, items -> bytesOf(items).forEach(value -> counter.set(Longs.fromByteArray(value))),
+                        counter::close);
             }
             case MEMORY -> {
                 Pieces memory = new Pieces(client, structure.name(), structure.capacity(), copies);
@@ -200,7 +201,8 @@ public final class Restorer {
                 Item.Entry entry = (Item.Entry) item;
                 long now = clock.millis();
                 if (entry.expiryMillis() == 0 || entry.expiryMillis() > now) {
-                    sets.set(entry.key(), entry.value(), Duration.ofMillis(Math.min(entry.expiryMillis() == 0 ? 0 : entry.expiryMillis() - now,
+                    sets.set(entry.key(), entry.value(),
+                            Duration.ofMillis(Math.min(entry.expiryMillis() == 0 ? 0 : entry.expiryMillis() - now,
                             MapOptions.TIME_TO_LIVE_MAX.toMillis())));
                 } else {
                     progress.countExpired();
@@ -218,7 +220,7 @@ public final class Restorer {
         AtomicLong room = new AtomicLong(structure.capacity());
         return new Target(structure, items -> {
             List<byte[]> elements = bytesOf(items);
-            int fitting = (int) Math.clamp(room.getAndAdd(-elements.size()), 0, elements.size());
+            int fitting = Math.clamp(room.getAndAdd(-elements.size()), 0, elements.size());
             queue.addAll(elements.subList(0, fitting));
             elements.subList(fitting, elements.size()).forEach(element -> putWhenThereIsRoom(queue, element));
         }, queue::close);

@@ -96,7 +96,8 @@ public final class MonitorServer implements NodeMonitor {
     private synchronized String metrics() {
         List<Members.Replica> replicas = view.ownReplicas();
         replicaGauges.forEach((gauge, value) -> gauge.register(replicas.stream().<MultiGauge.Row<?>>map(
-                replica -> MultiGauge.Row.of(Tags.of("group", String.valueOf(replica.group())), value.applyAsLong(replica))).toList(), true));
+                replica -> MultiGauge.Row.of(Tags.of("group", String.valueOf(replica.group())), value.applyAsLong(replica))).toList(),
+                        true));
         return registry.scrape();
     }
 

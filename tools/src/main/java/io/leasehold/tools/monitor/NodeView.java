@@ -96,7 +96,8 @@ final class NodeView implements AutoCloseable {
     }
 
     List<Members.Replica> ownReplicas() {
-        return members().items.stream().filter(member -> member.node() == node.number()).flatMap(member -> member.replicas().stream()).toList();
+        return members().items.stream().filter(member -> member.node() == node.number()).flatMap(member -> member.replicas().stream())
+                .toList();
     }
 
     /// Why the node cannot serve; empty if it can.

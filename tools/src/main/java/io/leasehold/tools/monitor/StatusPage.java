@@ -28,8 +28,10 @@ final class StatusPage {
             <!DOCTYPE html>
             <html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width">
             <meta http-equiv="refresh" content="10"><link rel="icon" href="data:,"><style>
-            :root { color-scheme: light dark; } body { font: 15px/1.4 system-ui, sans-serif; max-width: 66rem; margin: 2rem auto; padding: 0 1rem; }
-            table { border-collapse: collapse; } th, td { text-align: left; padding: .25rem 1.2rem .25rem 0; border-bottom: 1px solid #8884; }
+            :root { color-scheme: light dark; }
+            body { font: 15px/1.4 system-ui, sans-serif; max-width: 66rem; margin: 2rem auto; padding: 0 1rem; }
+            table { border-collapse: collapse; }
+            th, td { text-align: left; padding: .25rem 1.2rem .25rem 0; border-bottom: 1px solid #8884; }
             td { overflow-wrap: anywhere; white-space: pre-wrap; } .trouble { color: #d33; font-weight: bold; }
             figure { display: inline-block; margin: 0 1.5rem 1rem 0; width: 30rem; max-width: 100%; } figcaption { font-weight: bold; }
             svg { width: 100%; overflow: visible; } polyline { fill: none; stroke: #27c; stroke-width: 2; } rect { fill: #8881; }
@@ -65,17 +67,21 @@ final class StatusPage {
         NodeReport.Memory memory = report.memory();
         NodeReport.InUse inUse = report.inUse();
         return List.of(address.host() + ":" + address.port(), Quantity.time(report.uptimeNanos()), Quantity.bytes(memory.totalBytes()),
-                Quantity.bytes(memory.usedBytes()), Quantity.bytes(memory.quarantinedBytes()), inUse.sessions() + " of " + inUse.sessionsMax(),
+                Quantity.bytes(memory.usedBytes()), Quantity.bytes(memory.quarantinedBytes()), inUse.sessions() + " of "
+                        + inUse.sessionsMax(),
                 inUse.leases() + " of " + inUse.leasesMax());
     }
 
     private void cluster(Result<Members.Member> members) {
         table("Nodes", members, List.of("Node", "Address", "State", "Responds", "Room for replicas"),
                 member -> Stream.of(List.of(member.node(), member.address(), member.state().name().toLowerCase(Locale.ROOT),
-                        member.isResponding() ? "yes" : "no", member.isResponding() ? Quantity.bytes(Math.max(0, member.roomBytes())) : "")));
+                        member.isResponding() ? "yes" : "no", member.isResponding() ? Quantity.bytes(Math.max(0, member.roomBytes()))
+                                : "")));
         table("Replicas", members, List.of("Node", "Group", "Leader", "Term", "Lag", "Stored"),
-                member -> member.replicas().stream().map(replica -> List.of(member.node(), replica.group() == 0 ? "catalogue" : replica.group(),
-                        replica.leader() < 0 ? "none" : replica.leader(), replica.term(), replica.lag(), Quantity.bytes(replica.storedBytes()))));
+                member -> member.replicas().stream()
+                        .map(replica -> List.of(member.node(), replica.group() == 0 ? "catalogue" : replica.group(),
+                        replica.leader() < 0 ? "none" : replica.leader(), replica.term(), replica.lag(),
+                                Quantity.bytes(replica.storedBytes()))));
     }
 
     private void structures(Result<StructureInfo> all) {
@@ -106,7 +112,8 @@ final class StatusPage {
     }
 
     private void row(String tag, List<?> cells) {
-        html.append(cells.stream().map(cell -> "<" + tag + ">" + text(cell) + "</" + tag + ">").collect(Collectors.joining("", "<tr>", "</tr>\n")));
+        html.append(cells.stream().map(cell -> "<" + tag + ">" + text(cell) + "</" + tag + ">")
+                .collect(Collectors.joining("", "<tr>", "</tr>\n")));
     }
 
     private void plot(String title, List<Sample> samples, ToLongFunction<NodeReport> value, LongFunction<String> unit) {

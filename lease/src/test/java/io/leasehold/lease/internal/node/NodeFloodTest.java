@@ -12,10 +12,12 @@ import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NodeOptions;
+import io.leasehold.lease.Quota;
 import io.leasehold.lease.RawClient;
 import io.leasehold.lease.WatchedDevice;
 import io.leasehold.lease.internal.node.call.CallTargets;
 import io.leasehold.lease.internal.node.grant.NodeSession;
+import io.leasehold.lease.internal.node.memory.Account;
 import io.leasehold.lease.internal.node.memory.Allocation;
 import io.leasehold.lease.internal.node.memory.Allocation.Use;
 import io.leasehold.lease.internal.node.memory.NodeMemory;
@@ -231,10 +233,11 @@ final class NodeFloodTest {
         NodeMemory memory = new NodeMemory(Arena.ofAuto().allocate(4 * MIB, 4096), new Random(1));
         MemoryDesk desk = new MemoryDesk(OPTIONS, memory, new CallTargets(MemorySegment.NULL), Long.MAX_VALUE, _ -> { }, _ -> { });
         Use use = new Use.Named(1, "n");
+        Account account = new Account("", Quota.UNLIMITED);
         List<Allocation> freed = new ArrayList<>();
         for (int i = 0; i < 3; i++) {
-            freed.add(memory.allocate(MIB, use));
-            memory.allocate(64, use);
+            freed.add(memory.allocate(MIB, use, account));
+            memory.allocate(64, use, account);
         }
         freed.forEach(memory::free);
         Request request = new Allocate(3 * MIB);
@@ -243,7 +246,7 @@ final class NodeFloodTest {
         for (int steps = 0; desk.waits().mustWait(request, horizon); steps++) {
             assertThat(steps).isLessThan(3 * 4);
             // Somebody else frees as much as is zeroed.
-            memory.free(memory.allocate(256 << 10, use));
+            memory.free(memory.allocate(256 << 10, use, account));
             desk.tidy();
         }
         assertThat(desk.waits().mustWait(request, desk.waits().horizon(request))).as("who comes now waits").isTrue();

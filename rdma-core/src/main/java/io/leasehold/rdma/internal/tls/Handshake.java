@@ -115,7 +115,8 @@ public final class Handshake {
                 socket.authenticateAs(commonName(validCertificate(engine)));
             }
         } catch (SSLException e) {
-            write(socket, e instanceof SSLPeerUnverifiedException ? "it has sent no token, and no certificate from a CA that the node trusts"
+            write(socket, e instanceof SSLPeerUnverifiedException
+                    ? "it has sent no token, and no certificate from a CA that the node trusts"
                     : String.valueOf(e.getMessage()));
             throw e;
         }

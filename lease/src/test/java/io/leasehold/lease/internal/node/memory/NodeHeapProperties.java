@@ -56,7 +56,7 @@ final class NodeHeapProperties {
         Random random = new Random(seed);
         try (Arena arena = Arena.ofConfined()) {
             NodeMemory memory = new NodeMemory(arena.allocate(1 << 20), new Random(7));
-            NodeHeap heap = Objects.requireNonNull(NodeHeap.create(1, "heap", 128, memory, new Account("", Quota.UNLIMITED)));
+            NodeHeap heap = Objects.requireNonNull(NodeHeap.create(1, "heap", 128, memory, account()));
             Model model = new Model();
             long nextLease = 1;
             for (int step = 0; step < 300; step++) {
@@ -198,7 +198,7 @@ final class NodeHeapProperties {
     private static int stepsToReclaim(IntStream blocks, int number) {
         try (Arena arena = Arena.ofConfined()) {
             NodeMemory memory = new NodeMemory(arena.allocate(16 << 20), new Random(7));
-            NodeHeap heap = Objects.requireNonNull(NodeHeap.create(1, "heap", 64, memory, new Account("", Quota.UNLIMITED)));
+            NodeHeap heap = Objects.requireNonNull(NodeHeap.create(1, "heap", 64, memory, account()));
             Span extent = Objects.requireNonNull(heap.allocate(HeapKind.DATA, 100_000 * GRANULE, 0));
             Allocation chunk = heap.spaces().getLast();
             leaseAll(chunk, 1);
@@ -228,7 +228,7 @@ final class NodeHeapProperties {
     void whereTheLeastLivesOnLeasesEndFirst() {
         try (Arena arena = Arena.ofConfined()) {
             NodeMemory memory = new NodeMemory(arena.allocate(4 << 20), new Random(7));
-            NodeHeap heap = Objects.requireNonNull(NodeHeap.create(1, "heap", 64, memory, new Account("", Quota.UNLIMITED)));
+            NodeHeap heap = Objects.requireNonNull(NodeHeap.create(1, "heap", 64, memory, account()));
             int quarter = 64 << 10;
             for (int chunk = 1; chunk <= 3; chunk++) {
                 Span extent = Objects.requireNonNull(heap.allocate(HeapKind.DATA, 4 * quarter, 0));
@@ -247,7 +247,7 @@ final class NodeHeapProperties {
     void aLeaseHoldsUpOnlyWhatItCanSee() {
         try (Arena arena = Arena.ofConfined()) {
             NodeMemory memory = new NodeMemory(arena.allocate(1 << 20), new Random(1));
-            NodeHeap heap = Objects.requireNonNull(NodeHeap.create(1, "heap", 64, memory, new Account("", Quota.UNLIMITED)));
+            NodeHeap heap = Objects.requireNonNull(NodeHeap.create(1, "heap", 64, memory, account()));
             long block = Objects.requireNonNull(heap.allocate(HeapKind.DATA, 4 * GRANULE, 0)).offset();
             Allocation chunk = heap.spaces().getLast();
             chunk.leaseBegins(1L, block, block + GRANULE);
@@ -272,7 +272,7 @@ final class NodeHeapProperties {
         try (Arena arena = Arena.ofConfined()) {
             int block = 4 << 10;
             NodeMemory memory = new NodeMemory(arena.allocate((256 << 10) + 64), new Random(1));
-            NodeHeap heap = Objects.requireNonNull(NodeHeap.create(1, "heap", 64, memory, new Account("", Quota.UNLIMITED)));
+            NodeHeap heap = Objects.requireNonNull(NodeHeap.create(1, "heap", 64, memory, account()));
             Span used = Objects.requireNonNull(heap.allocate(HeapKind.DATA, 192 << 10, 256 << 10));
             assertThat(heap.retire(List.of(new Range(used.offset() + (192 << 10), 64 << 10)))).isNull();
             assertThat(heap.allocate(HeapKind.DATA, block, 4 * block)).extracting(Span::lengthBytes).isEqualTo((long) block);
@@ -288,7 +288,7 @@ final class NodeHeapProperties {
     void whatVeryManyCanSeeWaitsForAllOfThem() {
         try (Arena arena = Arena.ofConfined()) {
             NodeMemory memory = new NodeMemory(arena.allocate(1 << 20), new Random(1));
-            NodeHeap heap = Objects.requireNonNull(NodeHeap.create(1, "heap", 64, memory, new Account("", Quota.UNLIMITED)));
+            NodeHeap heap = Objects.requireNonNull(NodeHeap.create(1, "heap", 64, memory, account()));
             long block = Objects.requireNonNull(heap.allocate(HeapKind.DATA, 4 * GRANULE, 0)).offset();
             Allocation chunk = heap.spaces().getLast();
             int count = 100;
@@ -314,18 +314,18 @@ final class NodeHeapProperties {
             MemorySegment bytes = arena.allocate(1 << 20);
             NodeMemory memory = new NodeMemory(bytes, new Random(7));
             Use use = new Use.Named(1, "all");
-            Allocation all = Objects.requireNonNull(memory.allocate(1 << 20, use));
+            Allocation all = Objects.requireNonNull(memory.allocate(1 << 20, use, account()));
             bytes.fill((byte) 1);
             memory.free(all);
             assertThat(memory.scrub(1000)).as("more to do").isTrue();
             assertThat(memory.freeBytes()).isEqualTo(1 << 20);
-            assertThat(memory.allocate((1 << 20) + 1, use)).isNull();
+            assertThat(memory.allocate((1 << 20) + 1, use, account())).isNull();
             assertThat(memory.mustWaitFor((1 << 20) + 1)).isFalse();
-            assertThat(memory.allocate(1 << 20, use)).isNull();
+            assertThat(memory.allocate(1 << 20, use, account())).isNull();
             assertThat(memory.mustWaitFor(1 << 20)).isTrue();
             assertThat(memory.scrub(1 << 20)).isFalse();
             assertThat(memory.mustWaitFor(1 << 20)).isFalse();
-            assertThat(Objects.requireNonNull(memory.allocate(1 << 20, use)).lengthBytes()).isEqualTo(1 << 20);
+            assertThat(Objects.requireNonNull(memory.allocate(1 << 20, use, account())).lengthBytes()).isEqualTo(1 << 20);
             assertThat(bytes.mismatch(MemorySegment.ofArray(new byte[1 << 20]))).isEqualTo(-1);
         }
     }
@@ -335,7 +335,7 @@ final class NodeHeapProperties {
         try (Arena arena = Arena.ofConfined()) {
             int block = 4 << 10;
             NodeMemory memory = new NodeMemory(arena.allocate((512 << 10) + 64), new Random(1));
-            NodeHeap heap = Objects.requireNonNull(NodeHeap.create(1, "heap", 64, memory, new Account("", Quota.UNLIMITED)));
+            NodeHeap heap = Objects.requireNonNull(NodeHeap.create(1, "heap", 64, memory, account()));
             Span index = Objects.requireNonNull(heap.allocate(HeapKind.INDEX, 256 << 10, 256 << 10));
             Span data = Objects.requireNonNull(heap.allocate(HeapKind.DATA, 256 << 10, 256 << 10));
             leaseAll(heap.spaces().getLast(), 1);
@@ -352,7 +352,7 @@ final class NodeHeapProperties {
             int block = 4 << 10;
             int chunk = 256 << 10;
             NodeMemory memory = new NodeMemory(arena.allocate(32L * chunk + 64), new Random(1));
-            NodeHeap heap = Objects.requireNonNull(NodeHeap.create(1, "heap", 64, memory, new Account("", Quota.UNLIMITED)));
+            NodeHeap heap = Objects.requireNonNull(NodeHeap.create(1, "heap", 64, memory, account()));
             List<Span> chunks = Stream.generate(() -> heap.allocate(HeapKind.DATA, chunk, chunk)).limit(30).toList();
             assertThat(heap.retire(chunks.stream().map(span -> new Range(span.offset(), chunk / 4)).toList())).isNull();
             for (int i = 0; i < chunks.size(); i++) {
@@ -364,5 +364,9 @@ final class NodeHeapProperties {
             assertThat(heap.lacks(HeapKind.DATA, block)).as("it waits for its quarantine first").isTrue();
             assertThat(heap.allocate(HeapKind.DATA, block, chunk)).as("if that has not helped").isNotNull();
         }
+    }
+
+    private static Account account() {
+        return new Account("", Quota.UNLIMITED);
     }
 }
