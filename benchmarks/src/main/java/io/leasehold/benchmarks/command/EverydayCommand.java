@@ -10,6 +10,7 @@ import io.leasehold.benchmarks.subject.EverydayRedis;
 import io.leasehold.benchmarks.subject.NodeServer;
 import io.leasehold.benchmarks.subject.Peer;
 import io.leasehold.benchmarks.subject.RedisServer;
+import io.leasehold.benchmarks.subject.TlsFiles;
 import io.leasehold.benchmarks.worker.ConnectAndPut;
 import io.leasehold.benchmarks.worker.RunEveryday;
 import io.leasehold.benchmarks.worker.Unconnected;
@@ -38,6 +39,7 @@ import picocli.CommandLine.Option;
 @Command(name = "everyday", mixinStandardHelpOptions = true, showDefaultValues = true,
         description = "default options, blocking calls, many threads and no pinning, beside Redis through a Jedis pool")
 public final class EverydayCommand implements Callable<Integer> {
+    private static final String TCP = "TCP";
     private static final int CLIENT_MEBIBYTES = 1024;
     private static final int NODE_MEBIBYTES_MIN = 256;
     private static final int ENTRY_OVERHEAD_BYTES = 128;
@@ -60,6 +62,9 @@ public final class EverydayCommand implements Callable<Integer> {
     @Option(names = "--round-trip-micros", paramLabel = "N", description = "a delay that a relay adds to TCP; leaves shared memory out")
     private int roundTripMicros;
 
+    @Option(names = "--tls", description = "compare TCP and Redis with and without TLS; leaves shared memory out")
+    private boolean comparesTls;
+
     @Option(names = "--turns", paramLabel = "N", description = "measured turns of each subject in each workload")
     private int turns = 5;
     @Option(names = "--warm-up-turns", paramLabel = "N", description = "turns before those, in which the JIT compiles the workload")
@@ -75,9 +80,11 @@ public final class EverydayCommand implements Callable<Integer> {
     private boolean checks;
 
     /// @param link `null` for Redis
-    private record Subject(@Nullable Link link, EverydayStore.Opener server, long serverPid, Worker client, long connectNanos) {
+    private record Subject(@Nullable Link link, boolean hasTls, EverydayStore.Opener server, long serverPid, Worker client,
+            long connectNanos) {
         String name() {
-            return link == null ? EverydayReport.BASELINE : link == Link.TCP ? "TCP" : "shared memory";
+            return (link == null ? EverydayReport.BASELINE : link == Link.TCP ? TCP : "shared memory")
+                    + (hasTls ? EverydayReport.WITH_TLS : "");
         }
     }
 
@@ -93,15 +100,23 @@ public final class EverydayCommand implements Callable<Integer> {
         EverydayReport report = new EverydayReport();
         List<Bar> targets = new ArrayList<>();
         try (Resources resources = new Resources()) {
-            List<Subject> subjects = start(resources);
-            targets.addAll(connectTargets(subjects));
+            List<Subject> subjects = start(resources, null);
+            if (comparesTls) {
+                subjects.addAll(start(resources, TlsFiles.issue(resources.add(Host.create()).directory())));
+            }
+            List<Bar> connecting = connectTargets(subjects);
+            targets.addAll(comparesTls ? List.of() : connecting);
             System.out.println(EverydayReport.header());
             for (EverydayRow row : EverydayRow.values()) {
                 if (rows.contains(row) || row == EverydayRow.LOAD) {
                     measure(row, subjects, report);
                     report.lines(row.label()).forEach(System.out::println);
-                    subjects.forEach(subject -> targets.addAll(subject.link == null ? List.of()
-                            : report.targets(row.label(), subject.name(), row.target(subject.link))));
+                    if (comparesTls) {
+                        targets.add(report.tlsTarget(row.label(), TCP));
+                    } else {
+                        subjects.forEach(subject -> targets.addAll(subject.link == null ? List.of()
+                                : report.targets(row.label(), subject.name(), row.target(subject.link))));
+                    }
                 }
             }
             if (plot != null && subjects.getFirst().link == null) {
@@ -111,21 +126,24 @@ public final class EverydayCommand implements Callable<Integer> {
         return RunOptions.judge(targets, checks, System.out);
     }
 
-    private List<Subject> start(Resources resources) throws IOException {
+    private List<Subject> start(Resources resources, @Nullable TlsFiles tls) throws IOException {
         List<Subject> subjects = new ArrayList<>();
         Optional<String> obstacle = Peer.REDIS_JEDIS.obstacle();
         obstacle.ifPresent(System.out::println);
         if (obstacle.isEmpty()) {
             Host host = resources.add(Host.create());
-            RedisServer redis = resources.add(RedisServer.start(host));
-            subjects.add(connect(resources, host, null, new EverydayRedis(reach(resources, redis.address())), redis.pid()));
+            RedisServer redis = resources.add(tls == null ? RedisServer.start(host) : RedisServer.startWithTls(host, tls));
+            EverydayRedis opener = new EverydayRedis(reach(resources, redis.address()), tls);
+            subjects.add(connect(resources, host, null, tls != null, opener, redis.pid()));
         }
         // Twice the data, since replaced values wait for leases to end.
         long mebibytes = NODE_MEBIBYTES_MIN + ((2L * (keys + firstPuts) * (valueBytes + ENTRY_OVERHEAD_BYTES)) >> 20);
-        for (Link link : roundTripMicros > 0 ? List.of(Link.TCP) : links) {
+        for (Link link : roundTripMicros > 0 || comparesTls ? List.of(Link.TCP) : links) {
             Host host = resources.add(Host.create());
-            NodeServer node = resources.add(NodeServer.start(host, mebibytes));
-            subjects.add(connect(resources, host, link, new EverydayLeasehold(reach(resources, node.address()), link), node.pid()));
+            NodeServer node = resources.add(tls == null ? NodeServer.start(host, mebibytes)
+                    : NodeServer.startWithTls(host, mebibytes, tls));
+            EverydayLeasehold opener = new EverydayLeasehold(reach(resources, node.address()), link, tls);
+            subjects.add(connect(resources, host, link, tls != null, opener, node.pid()));
         }
         return subjects;
     }
@@ -135,14 +153,14 @@ public final class EverydayCommand implements Callable<Integer> {
                 : resources.add(new Relay(EndpointAddress.parse(address).port(), Duration.ofNanos(roundTripMicros * 500L))).address();
     }
 
-    private static Subject connect(Resources resources, Host host, @Nullable Link link, EverydayStore.Opener server, long pid)
-            throws IOException {
+    private static Subject connect(Resources resources, Host host, @Nullable Link link, boolean hasTls, EverydayStore.Opener server,
+            long pid) throws IOException {
         // A server has run for a while when an application connects, so its first client does not count.
         try (Worker first = Worker.start("first-client", host, CLIENT_MEBIBYTES, new Unconnected())) {
             first.perform(new ConnectAndPut(server));
         }
         Worker client = resources.add(Worker.start("client", host, CLIENT_MEBIBYTES, new Unconnected()));
-        return new Subject(link, server, pid, client, client.perform(new ConnectAndPut(server)));
+        return new Subject(link, hasTls, server, pid, client, client.perform(new ConnectAndPut(server)));
     }
 
     private static List<Bar> connectTargets(List<Subject> subjects) {

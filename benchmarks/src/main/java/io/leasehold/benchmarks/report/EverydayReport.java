@@ -21,6 +21,10 @@ public final class EverydayReport {
     /// The subject that the others are compared with.
     public static final String BASELINE = "Redis";
 
+    /// Follows the name of a subject that uses TLS.
+    public static final String WITH_TLS = " with TLS";
+
+    private static final double TLS_SHARE_MIN = 0.8;
     private static final double P99_RATIO_MAX = 2;
     private static final int PLOT_WIDTH = 1000;
     private static final int PLOT_HEIGHT = 640;
@@ -49,8 +53,12 @@ public final class EverydayReport {
 
     /// The median of the turns' ratios to the baseline; NaN without one.
     private double ratio(String workload, String subject, ToDoubleFunction<Turn> figure) {
-        return turns.contains(workload, BASELINE)
-                ? Ratio.of(figures(workload, subject, figure), figures(workload, BASELINE, figure)).median() : Double.NaN;
+        return ratio(workload, subject, BASELINE, figure);
+    }
+
+    private double ratio(String workload, String subject, String baseline, ToDoubleFunction<Turn> figure) {
+        return turns.contains(workload, baseline)
+                ? Ratio.of(figures(workload, subject, figure), figures(workload, baseline, figure)).median() : Double.NaN;
     }
 
     public static String header() {
@@ -72,6 +80,14 @@ public final class EverydayReport {
         double p99 = ratio(workload, subject, Turn::p99Micros);
         return List.of(target(workload + ", " + subject + ": at least " + least + " times Redis", speed, speed >= least),
                 target(workload + ", " + subject + ": p99 at most twice that of Redis", p99, p99 <= P99_RATIO_MAX));
+    }
+
+    /// The target for the share of its throughput that a subject keeps with TLS.
+    public Bar tlsTarget(String workload, String subject) {
+        double kept = ratio(workload, subject + WITH_TLS, subject, Turn::perSecond);
+        double keptByRedis = ratio(workload, BASELINE + WITH_TLS, BASELINE, Turn::perSecond);
+        return target(String.format(Locale.ROOT, "%s, %s: TLS keeps %.1f, or Redis's %.2f", workload, subject, TLS_SHARE_MIN, keptByRedis),
+                kept, kept >= TLS_SHARE_MIN || kept >= keptByRedis);
     }
 
     /// A target whose `ratio` is NaN was not measured.

@@ -5,6 +5,7 @@ import io.leasehold.benchmarks.workload.EverydayStore;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.Link;
+import io.leasehold.rdma.Tls;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.RemoteHashMap;
@@ -17,13 +18,14 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// A memory node through the front door, with default options but for the link.
-public record EverydayLeasehold(String address, Link link) implements EverydayStore.Opener {
+public record EverydayLeasehold(String address, Link link, @Nullable TlsFiles tls) implements EverydayStore.Opener {
     @Override
     public EverydayStore open(int sessions) {
         SessionOptions options = SessionOptions.defaults().withDevice(DeviceOptions.soft().withLinks(link));
+        Tls secured = tls == null ? Tls.NONE : tls.read();
         List<Store> all = new ArrayList<>();
         for (int i = 0; i < sessions; i++) {
-            all.add(new Store(Leasehold.builder().nodes(address).options(options).connect(), all));
+            all.add(new Store(Leasehold.builder().nodes(address).options(options).tls(secured).connect(), all));
         }
         return all.getFirst();
     }

@@ -1,19 +1,20 @@
 package io.leasehold.benchmarks.subject;
 
-import com.google.common.net.HostAndPort;
 import io.leasehold.benchmarks.workload.EverydayStore;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import redis.clients.jedis.DefaultJedisClientConfig;
+import redis.clients.jedis.HostAndPort;
 import redis.clients.jedis.Jedis;
 import redis.clients.jedis.JedisPool;
 import redis.clients.jedis.JedisPoolConfig;
 import redis.clients.jedis.Pipeline;
 
 /// Redis through a Jedis pool of 64.
-public record EverydayRedis(String address) implements EverydayStore.Opener {
+public record EverydayRedis(String address, @Nullable TlsFiles tls) implements EverydayStore.Opener {
     private static final int POOL = 64;
     private static final byte[] QUEUE = "queue".getBytes(StandardCharsets.UTF_8);
 
@@ -22,8 +23,11 @@ public record EverydayRedis(String address) implements EverydayStore.Opener {
         JedisPoolConfig config = new JedisPoolConfig();
         config.setMaxTotal(POOL);
         config.setMaxIdle(POOL);
-        HostAndPort server = HostAndPort.fromString(address);
-        return new Store(new JedisPool(config, server.getHost(), server.getPort()), new LongAdder());
+        DefaultJedisClientConfig.Builder client = DefaultJedisClientConfig.builder();
+        if (tls != null) {
+            client.ssl(true).sslSocketFactory(tls.read().context().getSocketFactory());
+        }
+        return new Store(new JedisPool(config, HostAndPort.from(address), client.build()), new LongAdder());
     }
 
     private record Store(JedisPool pool, LongAdder exchanges) implements EverydayStore {

@@ -6,6 +6,7 @@ import io.leasehold.benchmarks.workload.Server;
 import io.leasehold.rdma.Link;
 import java.io.IOException;
 import java.util.List;
+import java.util.stream.Stream;
 
 /// A memory node in a process of its own, with all links.
 public final class NodeServer implements Server {
@@ -31,9 +32,15 @@ public final class NodeServer implements Server {
         return start("node-with-regions", host, megabytes);
     }
 
-    private static NodeServer start(String kind, Host host, long megabytes) throws IOException {
+    /// One that demands TLS and a client certificate.
+    public static NodeServer startWithTls(Host host, long megabytes, TlsFiles files) throws IOException {
+        return start("node-with-tls", host, megabytes, files.authority(), files.certificate(), files.key());
+    }
+
+    private static NodeServer start(String kind, Host host, long megabytes, String... more) throws IOException {
+        List<String> arguments = Stream.concat(Stream.of(kind, Long.toString(megabytes)), Stream.of(more)).toList();
         List<String> options = List.of("-Xmx512m", "-XX:MaxDirectMemorySize=" + (megabytes + 256) + "m");
-        return new NodeServer(JavaServer.start(kind, host, options, ServerMain.class, List.of(kind, Long.toString(megabytes))), megabytes);
+        return new NodeServer(JavaServer.start(kind, host, options, ServerMain.class, arguments), megabytes);
     }
 
     public String address() {

@@ -7,6 +7,7 @@ import io.leasehold.benchmarks.workload.Server;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Stream;
 import redis.clients.jedis.Jedis;
 
 /// A Redis server that keeps nothing on disk.
@@ -20,10 +21,20 @@ public final class RedisServer implements Server {
     }
 
     public static RedisServer start(Host host) throws IOException {
+        return start(host, List.of("--port"));
+    }
+
+    /// One that demands TLS and a client certificate.
+    public static RedisServer startWithTls(Host host, TlsFiles files) throws IOException {
+        return start(host, List.of("--port", "0", "--tls-ca-cert-file", files.authority(), "--tls-cert-file", files.certificate(),
+                "--tls-key-file", files.key(), "--tls-port"));
+    }
+
+    private static RedisServer start(Host host, List<String> beforePort) throws IOException {
         Path socket = host.directory().resolve("redis.sock");
-        return new RedisServer(NativeServer.start("redis-server", host, port -> List.of("--port", Integer.toString(port),
+        return new RedisServer(NativeServer.start("redis-server", host, port -> Stream.concat(beforePort.stream(), Stream.of("" + port,
                 "--bind", NativeServer.LOOPBACK, "--unixsocket", socket.toString(), "--dir", host.directory().toString(),
-                "--save", "", "--appendonly", "no", "--daemonize", "no", "--loglevel", "warning")), socket);
+                "--save", "", "--appendonly", "no", "--daemonize", "no", "--loglevel", "warning")).toList()), socket);
     }
 
     /// Where it listens, as `host:port`.

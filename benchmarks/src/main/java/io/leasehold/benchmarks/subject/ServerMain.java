@@ -4,6 +4,7 @@ import com.hazelcast.core.HazelcastInstance;
 import io.leasehold.benchmarks.process.NativeServer;
 import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NodeOptions;
+import io.leasehold.lease.NodeSettings;
 import io.leasehold.rdma.DeviceOptions;
 import java.io.PrintStream;
 import java.net.InetSocketAddress;
@@ -29,6 +30,12 @@ public final class ServerMain {
                     case "node-with-regions" -> options.withRegionsOnly();
                     default -> options;
                 });
+                out.println(node.address());
+                yield node;
+            }
+            case "node-with-tls" -> {
+                MemoryNode node = MemoryNode.start(NodeOptions.ofMemory(Long.parseLong(arguments[1]) << 20).allowingUnprotected(),
+                        NodeSettings.builder().tls(new TlsFiles(arguments[2], arguments[3], arguments[4]).read()).build());
                 out.println(node.address());
                 yield node;
             }
