@@ -7,7 +7,7 @@ import java.util.function.Consumer;
 public interface Image {
     /// Writes the records.
     ///
-    /// @throws CancellationException if a structure was dropped meanwhile
+    /// @throws java.util.concurrent.CancellationException if a structure was dropped meanwhile
     void writeTo(Consumer<byte[]> records);
 
     /// Stops keeping what has been overwritten since.
