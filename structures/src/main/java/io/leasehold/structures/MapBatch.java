@@ -125,12 +125,12 @@ public final class MapBatch<K, V> {
         execute("batch");
     }
 
-    /// @param name for messages
     /// As [#execute()], but faster for many insertions, as [RemoteHashMap#putAll] is. A failure may leave any of the operations undone.
     public void load() {
         load("batch");
     }
 
+    /// @param name for messages
     void execute(String name) {
         execute(name, false);
     }
