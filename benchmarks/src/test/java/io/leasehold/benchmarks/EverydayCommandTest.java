@@ -61,4 +61,11 @@ final class EverydayCommandTest {
         assertThat(report.targets("row", "TCP", 1.6).getFirst().verdict()).isEqualTo(Bar.Verdict.FALLS_SHORT);
         assertThat(report.targets("alone", "TCP", 1)).extracting(Bar::verdict).containsOnly(Bar.Verdict.NOT_MEASURED);
     }
+
+    @Test
+    @Tag("long")
+    void tlsIsComparedWithPlainTcp() throws Exception {
+        assertThat(run("--tls", "--rows", "GET")).containsPattern("get, 1 thread +TCP with TLS +[1-9]")
+                .containsPattern("get, 1 thread, TCP: TLS keeps 0.8");
+    }
 }
