@@ -22,24 +22,34 @@ import picocli.CommandLine.Parameters;
 
 /// The commands that copy structures into a file and back.
 final class DumpCommands {
+    private static final Path STANDARD_OUTPUT = Path.of("/dev/stdout");
+
     private DumpCommands() {
     }
 
-    @Command(name = "dump", description = {"Writes structures to a file, with their times to live.",
-        "Clients may go on meanwhile, but the file is then no snapshot of one moment."})
+    @Command(name = "dump", mixinStandardHelpOptions = true,
+            description = {"Writes structures to a file, with their times to live.",
+                "Clients may go on meanwhile, but the file is then no snapshot of one moment."})
     static int dump(@Mixin Client io, @Parameters(index = "0", paramLabel = "FILE") Path file,
             @Parameters(index = "1..*", arity = "0..*", paramLabel = "NAME", description = "default: all; a 0.1.0 node cannot list them")
             @Nullable List<String> names,
             @Option(names = "--force", description = "replaces the file if it exists") boolean replaces)
             throws IOException, InterruptedException {
         Preconditions.checkArgument(!file.toString().equals("-"), "give a file; for a pipe, write /dev/stdout");
-        Preconditions.checkArgument(replaces || !Files.isRegularFile(file), "%s exists; add --force to replace it", file);
+        Preconditions.checkArgument(replaces || !Files.isRegularFile(file) || Files.size(file) == 0,
+                "%s exists; add --force to replace it", file);
+        boolean isOutput = Files.exists(file) && Files.exists(STANDARD_OUTPUT) && Files.isSameFile(file, STANDARD_OUTPUT);
         return io.run(client -> {
             List<StructureInfo> structures = names == null ? all(io, client)
                     : names.stream().distinct().map(name -> Client.requireKind(Client.require(client, name), Kind.MAP, Kind.QUEUE,
                             Kind.COUNTER, Kind.MEMORY)).toList();
             Progress progress = new Progress(io::note, System::nanoTime);
             new Dumper(client, InstantSource.system(), progress).write(structures, file);
+            if (isOutput) {
+                // A summary in JSON would damage the dump.
+                io.note(progress.summary());
+                return ExitStatus.OK;
+            }
             return finish(io, progress);
         });
     }
@@ -56,8 +66,9 @@ final class DumpCommands {
         return all.stream().filter(info -> info.kind() != Kind.OTHER && info.kind() != Kind.LOCK).toList();
     }
 
-    @Command(name = "restore", description = {"Creates the structures of a dump.",
-        "It first checks the whole file, and that none of the names exists."})
+    @Command(name = "restore", mixinStandardHelpOptions = true,
+            description = {"Creates the structures of a dump.",
+                "It first checks the whole file, and that none of the names exists."})
     static int restore(@Mixin Client io, @Parameters(paramLabel = "FILE") Path file,
             @Option(names = "--replicas", paramLabel = "N", description = "0 makes all volatile (default: as they were)")
             @Nullable Integer replicas,

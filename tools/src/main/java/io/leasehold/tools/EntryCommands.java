@@ -42,7 +42,8 @@ final class EntryCommands {
         return new Notation(Client.requireKind(queue, Kind.QUEUE).codecs().getFirst());
     }
 
-    @Command(name = "get", description = "Prints the value of a map's key, or of a counter.")
+    @Command(name = "get", mixinStandardHelpOptions = true,
+            description = "Prints the value of a map's key, or of a counter.")
     static int get(@Mixin Client io, @Parameters(paramLabel = "NAME") String name,
             @Parameters(paramLabel = "KEY", arity = "0..1") @Nullable String key) throws IOException, InterruptedException {
         return io.run(client -> {
@@ -63,7 +64,8 @@ final class EntryCommands {
         });
     }
 
-    @Command(name = "put", description = "Sets the value of a key. It creates the map if there is none.")
+    @Command(name = "put", mixinStandardHelpOptions = true,
+            description = "Sets the value of a key. It creates the map if there is none.")
     static int put(@Mixin Client io, @Parameters(paramLabel = "MAP") String name, @Parameters(paramLabel = "KEY") String key,
             @Parameters(paramLabel = "VALUE") String value,
             @Option(names = "--ttl", paramLabel = "TIME", defaultValue = "0s", description = "the time to live, as 30s or 7d") Duration ttl,
@@ -85,7 +87,8 @@ final class EntryCommands {
         });
     }
 
-    @Command(name = "remove", description = "Removes a key from a map.")
+    @Command(name = "remove", mixinStandardHelpOptions = true,
+            description = "Removes a key from a map.")
     static int remove(@Mixin Client io, @Parameters(paramLabel = "MAP") String name, @Parameters(paramLabel = "KEY") String key)
             throws IOException, InterruptedException {
         return io.run(client -> {
@@ -99,7 +102,8 @@ final class EntryCommands {
         });
     }
 
-    @Command(name = "scan", description = "Prints the entries of a map, or the elements that wait in a queue, a line each.")
+    @Command(name = "scan", mixinStandardHelpOptions = true,
+            description = "Prints the entries of a map, or the elements that wait in a queue, a line each.")
     static int scan(@Mixin Client io, @Parameters(paramLabel = "NAME") String name,
             @Option(names = "--limit", paramLabel = "N", defaultValue = "" + Long.MAX_VALUE, description = "prints no more") long limit)
             throws IOException, InterruptedException {
@@ -119,7 +123,8 @@ final class EntryCommands {
         });
     }
 
-    @Command(name = "push", description = "Appends an element to a queue. It creates the queue if there is none.")
+    @Command(name = "push", mixinStandardHelpOptions = true,
+            description = "Appends an element to a queue. It creates the queue if there is none.")
     static int push(@Mixin Client io, @Parameters(paramLabel = "QUEUE") String name, @Parameters(paramLabel = "VALUE") String value,
             @Option(names = "--codec", paramLabel = "CODEC", defaultValue = "utf-8",
                     description = "of a new queue: " + Notation.KNOWN + " (default: utf-8)") String codec,
@@ -139,7 +144,8 @@ final class EntryCommands {
         });
     }
 
-    @Command(name = "pop", description = "Takes the first element of a queue, and prints it.")
+    @Command(name = "pop", mixinStandardHelpOptions = true,
+            description = "Takes the first element of a queue, and prints it.")
     static int pop(@Mixin Client io, @Parameters(paramLabel = "QUEUE") String name,
             @Option(names = "--wait", paramLabel = "TIME", defaultValue = "0s", description = "how long to wait for one") Duration wait)
             throws IOException, InterruptedException {

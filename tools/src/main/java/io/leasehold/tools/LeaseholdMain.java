@@ -82,7 +82,7 @@ public final class LeaseholdMain implements Callable<Integer> {
         PROGRAMS.forEach(program -> line.addSubcommand(program.spec()));
         for (Class<?> commands : List.of(NameCommands.class, EntryCommands.class, DumpCommands.class)) {
             for (Method method : CommandLine.getCommandMethods(commands, null)) {
-                line.addSubcommand(CommandSpec.forAnnotatedObject(method).mixinStandardHelpOptions(true));
+                line.addSubcommand(CommandSpec.forAnnotatedObject(method));
             }
         }
         Stream.of(StatusCommand.class, TopCommand.class, StatCommand.class, MembersCommand.class).forEach(line::addSubcommand);

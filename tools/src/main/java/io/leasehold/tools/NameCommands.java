@@ -38,7 +38,8 @@ final class NameCommands {
         return fields;
     }
 
-    @Command(name = "ls", description = "Lists the structures that the client may read. A cluster has other names than each of its nodes.")
+    @Command(name = "ls", mixinStandardHelpOptions = true,
+            description = "Lists the structures that the client may read. A cluster has other names than each of its nodes.")
     static int list(@Mixin Client io) throws IOException, InterruptedException {
         return io.run(client -> {
             List<StructureInfo> all = client.list();
@@ -55,7 +56,8 @@ final class NameCommands {
         });
     }
 
-    @Command(name = "info", description = "Shows what a structure is, and how much it holds.")
+    @Command(name = "info", mixinStandardHelpOptions = true,
+            description = "Shows what a structure is, and how much it holds.")
     static int info(@Mixin Client io, @Parameters(paramLabel = "NAME") String name) throws IOException, InterruptedException {
         return io.run(client -> {
             StructureInfo info = Client.require(client, name);
@@ -76,7 +78,8 @@ final class NameCommands {
         });
     }
 
-    @Command(name = "destroy", description = "Destroys a structure with all that it holds.")
+    @Command(name = "destroy", mixinStandardHelpOptions = true,
+            description = "Destroys a structure with all that it holds.")
     static int destroy(@Mixin Client io, @Parameters(paramLabel = "NAME") String name) throws IOException, InterruptedException {
         return io.run(client -> {
             client.destroy(Client.require(client, name));

@@ -50,10 +50,11 @@ public final class Restorer {
     private final boolean replaces;
     private final List<Item> batch = new ArrayList<>();
     private long batchBytes;
+    private Item.@Nullable Structure current;
     private @Nullable Target target;
 
     /// A structure that is being filled.
-    private record Target(Item.Structure structure, Consumer<List<Item>> fill, Runnable close) {
+    private record Target(Consumer<List<Item>> fill, Runnable close) {
     }
 
     /// @param replicas for all structures; empty for as many as each had
@@ -99,7 +100,7 @@ public final class Restorer {
                 if (target == null && !replaces && e instanceof RuntimeException unchanged) {
                     throw unchanged;
                 }
-                throw OutcomeUnknownException.of("the restore stopped" + (target == null ? "" : " at the " + target.structure)
+                throw OutcomeUnknownException.of("the restore stopped" + (current == null ? "" : " at the " + current)
                         + "; repeat it with --replace. The cause: " + e.getMessage(), e);
             }
         }
@@ -141,6 +142,7 @@ public final class Restorer {
         progress.count(item);
         if (item instanceof Item.Structure structure) {
             finishTarget();
+            current = structure;
             if (replaces) {
                 rivalOf(structure).ifPresent(client::destroy);
             }
@@ -178,13 +180,13 @@ public final class Restorer {
             case COUNTER -> {
                 CounterBuilder builder = client.counter(structure.name()).timeout(TIMEOUT);
                 RemoteAtomicLong counter = (copies == 0 ? builder : builder.replicas(copies)).open();
-                yield new Target(structure, items -> bytesOf(items).forEach(value -> counter.set(Longs.fromByteArray(value))),
+                yield new Target(items -> bytesOf(items).forEach(value -> counter.set(Longs.fromByteArray(value))),
                         counter::close);
             }
             case MEMORY -> {
                 Pieces memory = new Pieces(client, structure.name(), structure.capacity(), copies);
                 AtomicLong offset = new AtomicLong();
-                yield new Target(structure, items -> bytesOf(items).forEach(piece -> memory.writeUnlessZero(offset.getAndAdd(piece.length),
+                yield new Target(items -> bytesOf(items).forEach(piece -> memory.writeUnlessZero(offset.getAndAdd(piece.length),
                         piece)), () -> { });
             }
             case LOCK, OTHER -> throw new IllegalStateException("no dump holds the " + structure);
@@ -195,7 +197,7 @@ public final class Restorer {
         var builder = client.map(structure.name(), Codec.raw(structure.codecs().getFirst()), Codec.raw(structure.codecs().getLast()))
                 .options(MapOptions.defaults().withLocationCacheEntries(0)).timeout(TIMEOUT);
         RemoteHashMap<byte[], byte[]> map = (copies == 0 ? builder : builder.replicas(copies).partitions(structure.partitions())).open();
-        return new Target(structure, items -> {
+        return new Target(items -> {
             MapBatch<byte[], byte[]> sets = map.batch();
             for (Item item : items) {
                 Item.Entry entry = (Item.Entry) item;
@@ -218,7 +220,7 @@ public final class Restorer {
                 .options(structure.visibility().isZero() ? options : options.acknowledged(structure.visibility()));
         RemoteQueue<byte[]> queue = (copies == 0 ? builder : builder.replicas(copies)).open();
         AtomicLong room = new AtomicLong(structure.capacity());
-        return new Target(structure, items -> {
+        return new Target(items -> {
             List<byte[]> elements = bytesOf(items);
             int fitting = Math.clamp(room.getAndAdd(-elements.size()), 0, elements.size());
             queue.addAll(elements.subList(0, fitting));

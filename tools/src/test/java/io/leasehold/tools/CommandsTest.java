@@ -1,0 +1,118 @@
+package io.leasehold.tools;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.gson.JsonParser;
+import io.leasehold.lease.AccessRight;
+import io.leasehold.lease.MemoryNode;
+import io.leasehold.lease.NodeOptions;
+import io.leasehold.structures.Codec;
+import io.leasehold.structures.Leasehold;
+import io.leasehold.structures.QueueOptions;
+import io.leasehold.testsupport.Ports;
+import java.util.List;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/// The commands on structures, at a real node.
+@Timeout(60)
+final class CommandsTest {
+    @AutoClose
+    private final MemoryNode node = MemoryNode.start(NodeOptions.ofMemory(64 << 20)
+            .withPolicy((principal, _, rights) -> !principal.equals("reader") || !rights.contains(AccessRight.WRITE)));
+    @AutoClose
+    private final Leasehold client = Leasehold.connect(node.address().toString());
+    private final Shell shell = new Shell(node.address().host() + ":" + node.address().port());
+
+    @Test
+    void aMapIsWrittenReadAndDestroyed() {
+        assertThat(shell.ok("put", "m", "k", "@grüß")).isEmpty();
+        shell.ok("put", "--ttl", "1h", "m", "brief", "--", "--json");
+        assertThat(client.map("m", Codec.UTF_8, Codec.UTF_8).open()).containsEntry("k", "@grüß").containsEntry("brief", "--json");
+        assertThat(shell.ok("get", "m", "k")).isEqualTo("@grüß");
+        assertThat(shell.ok("scan", "m").lines()).containsExactlyInAnyOrder("k\t@grüß", "brief\t--json");
+        assertThat(shell.ok("scan", "--limit", 1, "m")).hasLineCount(1);
+        assertThat(shell.ok("scan", "--json", "m")).containsPattern("\"--json\",\"ttlMillis\":3\\d{6}}").contains("ß\",\"ttlMillis\":0}");
+        assertThat(shell.ok("ls")).hasLineCount(2).containsPattern("m +map +utf-8, utf-8");
+        assertThat(shell.ok("info", "m").lines()).contains("kind: map", "size: 2");
+        assertThat(shell.ok("remove", "--json", "m", "k")).isEqualTo("{\"removed\":true}");
+        shell.fails(3, "no key 'k'", "get", "m", "k");
+        shell.fails(3, "no key 'k'", "remove", "m", "k");
+        shell.ok("destroy", "m");
+        shell.fails(3, "no structure 'm'", "scan", "m");
+        assertThat(shell.ok("ls", "--json")).isEmpty();
+    }
+
+    @Test
+    void aQueueKeepsItsOrderAndItsBound() {
+        client.queue("q", Codec.LONG).options(QueueOptions.bounded(2)).open().add(1L);
+        shell.ok("push", "q", -2);
+        shell.fails(5, "is full", "push", "--wait", "10ms", "q", 3);
+        assertThat(shell.ok("info", "--json", "q")).contains("\"kind\":\"queue\"", "\"capacity\":2", "\"size\":2");
+        assertThat(shell.ok("scan", "q")).isEqualTo("1\n-2");
+        assertThat(shell.ok("pop", "--json", "q")).isEqualTo("{\"value\":1}");
+        assertThat(shell.ok("pop", "--wait", "1s", "q")).isEqualTo("-2");
+        shell.fails(3, "is empty", "pop", "q");
+    }
+
+    @Test
+    void builtInCodecsShowValues_andOthersBytes() {
+        UUID id = new UUID(1, 2);
+        shell.ok("put", "--key-codec", "uuid", "--value-codec", "int", "ids", id, -7);
+        assertThat(client.map("ids", Codec.UUID_16, Codec.INT).open().get(id)).isEqualTo(-7);
+        assertThat(shell.ok("scan", "ids")).isEqualTo(id + "\t-7");
+        var own = client.map("own", Codec.UTF_8, Codec.<Byte>of("own", (value, out) -> out.putByte(value), in -> in.getByte())).open();
+        shell.ok("put", "own", "k", "0x1b");
+        assertThat(own.get("k")).isEqualTo((byte) 27);
+        assertThat(shell.ok("get", "own", "k")).isEqualTo("0x1b");
+        shell.fails(2, "no value of the codec 'own'", "put", "own", "k", "text");
+        client.counter("hits").open().set(5);
+        assertThat(shell.ok("get", "hits")).isEqualTo("5");
+    }
+
+    @Test
+    void storedControlCodesNeverReachTheTerminal() {
+        String text = "a\033[2J\r\n\t" + (char) 0x9b + (char) 0x7f + (char) 0x202e + "\\$1";
+        client.map(text, Codec.UTF_8, Codec.UTF_8).open().put(text, text);
+        client.queue("q", Codec.raw(text)).open();
+        for (List<String> words : List.of(List.of("ls"), List.of("info", text), List.of("info", "q"), List.of("scan", text),
+                List.of("get", text, text), List.of("get", text, "none"), List.of("pop", text), List.of("push", "q", "x"))) {
+            for (String form : List.of("--json=false", "--json")) {
+                Object[] rest = Stream.concat(words.stream().skip(1), Stream.of(form)).toArray();
+                var printed = shell.run(words.getFirst(), rest);
+                assertThat(printed.out() + printed.err()).contains("a\\u001b[2J").matches("[ -~\t\n]*");
+            }
+        }
+        assertThat(shell.ok("scan", text)).matches("[ -~]+\t[ -~]+");
+        assertThat(JsonParser.parseString(shell.ok("get", "--json", text, text)).getAsJsonObject().get("value").getAsString())
+                .isEqualTo(text);
+    }
+
+    @Test
+    void eachKindOfFailureHasItsCode() {
+        shell.ok("put", "m", "k", "v");
+        new Shell("127.0.0.1:" + Ports.unused()).fails(1, "127.0.0.1", "ls");
+        shell.fails(2, "VALUE", "put", "m", "k");
+        shell.fails(2, "soon", "put", "--ttl", "soon", "m", "k", "v");
+        shell.fails(2, "is for a queue", "push", "m", "v");
+        shell.fails(2, "no value of the codec 'int'", "put", "--value-codec", "int", "new", "k", "v");
+        shell.fails(3, "no structure 'new'", "info", "new");
+        shell.fails(4, "put: ", "put", "--principal", "reader", "m", "k", "w");
+        assertThat(shell.ok("get", "--principal", "reader", "m", "k")).isEqualTo("v");
+    }
+
+    @Test
+    void theProgramExplainsItself_andKeepsItsEarlierCommands() {
+        assertThat(Shell.execute("--version").out()).matches("leasehold \\d+\\.\\d+\\.\\d+\\S*\n");
+        assertThat(Shell.execute("completion").out()).contains("complete -F", "restore", "--advertise", "--token-file");
+        assertThat(Shell.execute("put", "--help").out()).contains("MAP KEY VALUE", "--ttl");
+        assertThat(Shell.execute("--help").out()).contains("Exit status", "node", "top", "members");
+        assertThat(List.of(Shell.execute().code(), Shell.execute("nonsense").code())).containsOnly(2);
+        assertThat(shell.ok("status")).contains(node.address().port() + " ", "64 MiB");
+        assertThat(Shell.execute("members", "list", "--timeout", "30", "--node", node.address().toString()).err())
+                .startsWith("members list: ").contains("without --data");
+    }
+}

@@ -1,0 +1,210 @@
+package io.leasehold.tools;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
+
+import com.google.common.io.Resources;
+import io.leasehold.lease.Lease;
+import io.leasehold.lease.MemoryNode;
+import io.leasehold.lease.NamedMemory;
+import io.leasehold.lease.NodeOptions;
+import io.leasehold.structures.Codec;
+import io.leasehold.structures.Leasehold;
+import io.leasehold.structures.QueueOptions;
+import io.leasehold.tools.dump.DumpReader;
+import io.leasehold.tools.dump.DumpWriter;
+import io.leasehold.tools.dump.Item;
+import io.leasehold.tools.dump.Progress;
+import io.leasehold.tools.dump.Restorer;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.lang.ProcessBuilder.Redirect;
+import java.lang.foreign.MemorySegment;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/// `dump` and `restore`, at real nodes.
+@Timeout(180)
+final class DumpCommandsTest {
+    private static final Duration HOUR = Duration.ofHours(1);
+    private static final Duration TERM = Duration.ofSeconds(30);
+
+    @AutoClose
+    private final MemoryNode node = MemoryNode.start(NodeOptions.ofMemory(64 << 20));
+    @AutoClose
+    private final Leasehold client = Leasehold.connect(node.address().toString());
+    private final Shell shell = new Shell(node.address());
+
+    @TempDir
+    Path directory;
+
+    /// Has the map `m`, the queue `q`, the counter `c` and the memory `p`. Later releases must read it too.
+    private static byte[] recorded() throws IOException {
+        return Resources.toByteArray(Resources.getResource(DumpCommandsTest.class, "format-1.dump"));
+    }
+
+    private static String textAt(Leasehold at, String name, long offset, int length) {
+        byte[] bytes = new byte[length];
+        try (Lease lease = at.session().acquireRead(at.session().open(name).address().plus(offset), length, TERM)) {
+            lease.read(0, MemorySegment.ofArray(bytes));
+        }
+        return new String(bytes, UTF_8);
+    }
+
+    @Test
+    void eachKindOfStructureArrivesAtAnotherNode() throws Exception {
+        var map = client.map("map", Codec.INT, Codec.UTF_8).open();
+        IntStream.range(0, 1100).forEach(key -> map.set(key, "v" + key));
+        map.put(-1, "x".repeat(100_000), HOUR);
+        var queue = client.queue("queue", Codec.UTF_8).options(QueueOptions.bounded(9).acknowledged(HOUR)).open();
+        queue.addAll(List.of("done", "claimed", "given back", "", "waiting"));
+        assertThat(queue.receive(TERM).acknowledge()).isTrue();
+        var claimed = queue.receive(TERM);
+        assertThat(queue.receive(TERM).release()).isTrue();
+        client.counter("counter").open().set(-3);
+        NamedMemory memory = client.session().openOrCreate("memory", 3 << 20);
+        try (Lease lease = client.session().acquireWrite(memory.address().plus((2 << 20) + 8), 4, TERM)) {
+            lease.write(0, "text".getBytes(UTF_8));
+        }
+        Path file = directory.resolve("all");
+
+        assertThat(shell.ok("dump", "--json", file)).isEqualTo("{\"structures\":4,\"items\":1109,\"expired\":0}");
+
+        assertThat(claimed.acknowledge()).as("the dump left the claim alone").isTrue();
+        try (Leasehold other = Leasehold.builder().embedded(NodeOptions.ofMemory(64 << 20)).connect()) {
+            new Restorer(other, InstantSource.system(), new Progress(_ -> { }, () -> 0), Optional.empty(), false).read(file);
+            var copy = other.map("map", Codec.INT, Codec.UTF_8).open();
+            assertThat(Map.copyOf(copy)).isEqualTo(Map.copyOf(map));
+            assertThat(copy.scan().filter(entry -> !entry.timeToLive().isZero())).singleElement()
+                    .satisfies(entry -> assertThat(entry.timeToLive()).isBetween(HOUR.minusMinutes(5), HOUR.plusSeconds(5)));
+            assertThat(List.copyOf(other.queue("queue", Codec.UTF_8).open())).containsExactly("claimed", "given back", "", "waiting");
+            assertThat(other.describe("queue").orElseThrow()).returns(9L, info -> info.capacity()).returns(HOUR, info -> info.visibility());
+            assertThat(other.counter("counter").open().get()).isEqualTo(-3);
+            assertThat(textAt(other, "memory", (2 << 20) + 8, 4)).isEqualTo("text");
+        }
+    }
+
+    @Test
+    void formatOneIsReadAndWritten() throws IOException {
+        Path file = Files.write(directory.resolve("recorded"), recorded());
+        assertThat(shell.ok("restore", "--json", file)).isEqualTo("{\"structures\":4,\"items\":7,\"expired\":1}");
+        assertThat(Map.copyOf(client.map("m", Codec.UTF_8, Codec.UTF_8).open())).isEqualTo(Map.of("a", "1", "b", "2"));
+        assertThat(List.copyOf(client.queue("q", Codec.UTF_8).open())).containsExactly("x", "y");
+        assertThat(client.counter("c").open().get()).isEqualTo(-7);
+        assertThat(textAt(client, "p", 0, 8)).isEqualTo("12345678");
+
+        ByteArrayOutputStream written = new ByteArrayOutputStream();
+        DumpWriter writer = new DumpWriter(written);
+        DumpReader.read(new ByteArrayInputStream(recorded()), writer::write);
+        writer.finish();
+        assertThat(written.toByteArray()).isEqualTo(recorded());
+    }
+
+    @Test
+    void aDamagedDumpChangesNothing() throws IOException {
+        byte[] whole = recorded();
+        shell.ok("put", "m", "old", "value");
+        Restorer restorer = new Restorer(client, InstantSource.system(), new Progress(_ -> { }, () -> 0), Optional.empty(), true);
+        Path file = directory.resolve("damaged");
+        for (int i = 0; i < whole.length; i++) {
+            byte[] bit = whole.clone();
+            byte[] all = whole.clone();
+            bit[i] ^= 1;
+            all[i] ^= (byte) 0xff;
+            for (byte[] damaged : List.of(Arrays.copyOf(whole, i), bit, all)) {
+                Files.write(file, damaged);
+                assertThatIOException().as("at byte %d", i).isThrownBy(() -> restorer.read(file)).withMessageContaining("nothing has");
+            }
+        }
+        shell.fails(1, "bytes follow its end", "restore", "--replace", Files.write(file, Arrays.copyOf(whole, whole.length + 1)));
+        assertThat(client.list()).hasSize(1);
+        assertThat(shell.ok("scan", "m")).isEqualTo("old\tvalue");
+    }
+
+    @Test
+    void nothingIsReplacedUnasked() throws IOException {
+        Path file = Files.write(directory.resolve("recorded"), recorded());
+        shell.ok("push", "c", "old");
+        shell.fails(2, "--force", "dump", file);
+        shell.fails(3, "no structure 'none'", "dump", "--force", file, "c", "none");
+        shell.fails(1, "no such file", "restore", directory.resolve("none"));
+        shell.fails(1, "'c' exists", "restore", file);
+        shell.fails(2, "needs 3 durable nodes", "restore", "--replace", "--replicas", 3, file);
+        assertThat(client.list()).hasSize(1);
+        shell.ok("restore", "--replace", file);
+        shell.ok("restore", "--replace", file);
+        assertThat(shell.ok("get", "c") + shell.ok("scan", "q")).isEqualTo("-7x\ny");
+        assertThat(directory.toFile().list()).containsExactly("recorded");
+    }
+
+    @Test
+    void aRestoreThatStopsHalfwaySaysSo() throws IOException {
+        client.counter("first").open().set(1);
+        client.session().openOrCreate("second", 32 << 20);
+        shell.ok("dump", directory.resolve("large"));
+        try (MemoryNode small = MemoryNode.start(NodeOptions.ofMemory(16 << 20))) {
+            new Shell(small.address()).fails(6, "stopped at the memory 'second'", "restore", directory.resolve("large"));
+        }
+    }
+
+    @Tag("long")
+    @Test
+    void aDumpGoesThroughAPipe() throws Exception {
+        shell.ok("put", "m", "k", "v");
+        try (MemoryNode other = MemoryNode.start(NodeOptions.ofMemory(16 << 20))) {
+            Shell target = new Shell(other.address());
+            for (Process process : ProcessBuilder.startPipeline(List.of(
+                    shell.child("dump", "--json", "/dev/stdout").builder().redirectError(Redirect.INHERIT),
+                    target.child("restore", "/dev/stdin").builder().redirectError(Redirect.INHERIT)))) {
+                assertThat(process.waitFor()).isZero();
+            }
+            assertThat(target.ok("scan", "m")).isEqualTo("k\tv");
+        }
+    }
+
+    @Tag("long")
+    @Test
+    void aMillionEntriesAreDumpedInASmallHeap() throws Exception {
+        int count = 1_000_000;
+        // Together the values are larger than the heap.
+        String value = "v".repeat(150);
+        Path file = directory.resolve("million");
+        try (MemoryNode large = MemoryNode.start(NodeOptions.ofMemory(768 << 20));
+                Leasehold owner = Leasehold.connect(large.address().toString())) {
+            var batch = owner.map("m", Codec.UTF_8, Codec.UTF_8).expectedSize(count).open().batch();
+            for (int key = 0; key < count; key++) {
+                batch.set(String.valueOf(key), value);
+                if (batch.size() == 10_000) {
+                    batch.load();
+                    batch.clear();
+                }
+            }
+            assertThat(new Shell(large.address()).child("dump", file).options("-Xmx128m").start().waitFor()).isZero();
+        }
+        BitSet keys = new BitSet();
+        try (InputStream in = Files.newInputStream(file)) {
+            DumpReader.read(in, item -> {
+                if (item instanceof Item.Entry entry && new String(entry.value(), UTF_8).equals(value)) {
+                    keys.flip(Integer.parseInt(new String(entry.key(), UTF_8)));
+                }
+            });
+        }
+        assertThat(keys.cardinality()).isEqualTo(count);
+    }
+}

@@ -1,0 +1,164 @@
+package io.leasehold.tools;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.abort;
+
+import io.leasehold.testkit.Await;
+import io.leasehold.testsupport.Certificates;
+import io.leasehold.testsupport.Ports;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.Socket;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/// `leasehold node` in a process of its own, with its HTTP server.
+// An interrupt does not end a read from a child process, so the timeout needs a thread of its own.
+@Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+final class NodeCommandTest {
+    private static final Duration LONG = Duration.ofSeconds(60);
+    private static final int ENDED_BY_SIGTERM = 143;
+
+    @TempDir
+    Path directory;
+
+    private static String request(Shell.Node node, String line, String host) {
+        URI server = URI.create(node.http());
+        try (Socket socket = new Socket(server.getHost(), server.getPort())) {
+            socket.getOutputStream().write((line + " HTTP/1.0\r\nHost: " + host + "\r\n\r\n").getBytes(UTF_8));
+            return new String(socket.getInputStream().readAllBytes(), UTF_8);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static String get(Shell.Node node, String path) {
+        return request(node, "GET " + path, "localhost");
+    }
+
+    /// Returns the output of a program that must succeed, and skips the test where it is not installed.
+    private String program(String input, String... command) throws IOException, InterruptedException {
+        Path errors = directory.resolve("errors");
+        ProcessBuilder builder = new ProcessBuilder(command).redirectError(errors.toFile())
+                .redirectInput(Files.writeString(directory.resolve("input"), input).toFile());
+        Process process;
+        try {
+            process = builder.start();
+        } catch (IOException e) {
+            return abort(e.getMessage());
+        }
+        String output = new String(process.getInputStream().readAllBytes(), UTF_8);
+        assertThat(process.waitFor()).as("%s%s", output, Files.readString(errors)).isZero();
+        return output;
+    }
+
+    private void checkMetrics(Shell.Node node, String... expected) throws IOException, InterruptedException {
+        String response = get(node, "/metrics");
+        assertThat(response).contains(expected);
+        program(response.substring(response.indexOf("\r\n\r\n") + 4), "promtool", "check", "metrics");
+    }
+
+    @Test
+    void itServesHttpOnLoopback_untilSigterm() throws Exception {
+        try (Shell.Node node = Shell.Node.start("--http", 0)) {
+            new Shell(node.address()).ok("put", "<b>x</b>", "key", "secret");
+            assertThat(node.http()).startsWith("http://127.0.0.1:");
+            assertThat(get(node, "/health")).startsWith("HTTP/1.1 200").endsWith("ok\n");
+            assertThat(get(node, "/metrics")).containsPattern("(?m)^leasehold_\\w+_bytes\\S* [1-9]");
+            assertThat(get(node, "/")).contains("<td>&lt;b&gt;x&lt;/b&gt;</td>", "default-src 'none'").doesNotContain("<b>", "secret");
+            assertThat(get(node, "/other")).startsWith("HTTP/1.1 404");
+            assertThat(request(node, "HEAD /", "localhost")).startsWith("HTTP/1.1 200").endsWith("\r\n\r\n");
+            assertThat(request(node, "POST /", "localhost")).startsWith("HTTP/1.1 405");
+            assertThat(request(node, "GET /", "other.invalid")).startsWith("HTTP/1.1 421");
+
+            node.process().toHandle().destroy();
+            assertThat(node.process().waitFor()).isEqualTo(ENDED_BY_SIGTERM);
+        }
+    }
+
+    @Tag("long")
+    @Test
+    void aBrowserShowsNamesAsText_andLoadsNothingElse() throws Exception {
+        try (Shell.Node node = Shell.Node.start("--http", 0)) {
+            new Shell(node.address()).ok("put", "<b>x</b>", "key", "value");
+            String page = program("", "chromium", "--headless", "--no-sandbox", "--disable-gpu", "--disable-background-networking",
+                    "--disable-component-update", "--no-first-run", "--no-proxy-server",
+                    "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1", "--user-data-dir=" + directory.resolve("profile"),
+                    "--dump-dom", node.http());
+            assertThat(page).contains("<td>&lt;b&gt;x&lt;/b&gt;</td>", "Used memory over time", "Leases over time", "<polyline");
+            assertThat(page.replace("href=\"data:,\"", "")).doesNotContain("<b>", "<script", "src=", "href=", "url(", "@import", "<form");
+        }
+    }
+
+    @Tag("long")
+    @Test
+    void promtoolAcceptsTheMetrics() throws Exception {
+        try (Shell.Node node = Shell.Node.start("--http", 0)) {
+            checkMetrics(node, "leasehold_", "jvm_memory_used_bytes");
+        }
+    }
+
+    @Tag("long")
+    @Test
+    void aDurableNodeShowsItsReplicas_andKeepsThemOverSigterm() throws Exception {
+        Object[] options = {"--http", 0, "--port", Ports.unused(), "--data", directory.resolve("data")};
+        try (Shell.Node node = Shell.Node.start(options)) {
+            Await.until(LONG, "it is healthy", () -> get(node, "/health").endsWith("ok\n"));
+            new Shell(node.address()).ok("put", "--replicas", 1, "kept", "key", "value");
+            Await.until(LONG, "the page has the map", () -> get(node, "/").contains("<td>kept</td>"));
+            assertThat(get(node, "/")).contains("<td>active</td>", "<td>catalogue</td>").doesNotContain("class=\"trouble\"");
+            checkMetrics(node, "leasehold_replica_leader{group=\"0\",node=\"0\"} 1");
+            node.process().toHandle().destroy();
+            assertThat(node.process().waitFor()).isEqualTo(ENDED_BY_SIGTERM);
+        }
+        try (Shell.Node node = Shell.Node.start(options)) {
+            assertThat(new Shell(node.address()).ok("get", "kept", "key")).isEqualTo("value");
+        }
+    }
+
+    @Tag("long")
+    @Test
+    void aNodeWithoutItsClusterIsNotHealthy() throws Exception {
+        String members = "127.0.0.1:%d,127.0.0.1:%d,127.0.0.1:%d".formatted(Ports.unused(), Ports.unused(), Ports.unused());
+        try (Shell.Node node = Shell.Node.start("--http", 0, "--members", members, "--data", directory)) {
+            assertThat(get(node, "/health")).startsWith("HTTP/1.1 503").contains("has not joined");
+            assertThat(get(node, "/metrics")).startsWith("HTTP/1.1 200");
+        }
+    }
+
+    @Tag("long")
+    @Test
+    void commandsProveTheirPrincipal() throws Exception {
+        Certificates authority = new Certificates(directory);
+        Certificates.Pair own = authority.issue("node");
+        Certificates.Pair reader = authority.issue("reader");
+        Path ca = authority.authority();
+        String secret = "0123456789abcdef".repeat(2);
+        Path token = Files.writeString(directory.resolve("token"), secret + "\n");
+        Path wrong = Files.writeString(directory.resolve("wrong"), "f".repeat(32));
+        try (Shell.Node node = Shell.Node.start("--http", 0, "--tls-cert", own.certificate(), "--tls-key", own.key(), "--tls-ca", ca,
+                "--tokens", Files.write(directory.resolve("tokens"), List.of("ops " + secret)),
+                "--policy", Files.write(directory.resolve("policy"), List.of("ops admin *", "reader read m")))) {
+            Shell shell = new Shell(node.address());
+            shell.ok("put", "--tls-ca", ca, "--token-file", token, "m", "k", "v");
+            shell.ok("status", "--tls-ca", ca, "--token-file", token);
+            shell.fails(4, "ls: ", "ls", "--tls-ca", ca, "--token-file", wrong);
+            shell.fails(4, "ls: ", "ls", "--tls-ca", ca);
+            assertThat(shell.run("ls").err()).contains("TLS");
+            shell.ok("dump", "--tls-ca", ca, "--tls-cert", reader.certificate(), "--tls-key", reader.key(), directory.resolve("dump"));
+            shell.fails(4, "destroy: ", "destroy", "--tls-ca", ca, "--tls-cert", reader.certificate(), "--tls-key", reader.key(), "m");
+            ProcessBuilder get = shell.child("get", "--tls-ca", ca, "m", "k").builder().redirectErrorStream(true);
+            get.environment().put("LEASEHOLD_TOKEN", secret);
+            assertThat(get.start().getInputStream()).hasContent("v");
+            assertThat(get(node, "/")).contains("<td>m</td>");
+        }
+    }
+}
