@@ -63,6 +63,10 @@ public final class CodecInput {
         return new String(getBytes(), StandardCharsets.UTF_8);
     }
 
+    byte[] lastTaken(long count) {
+        return from.asSlice(position - count, count).toArray(ValueLayout.JAVA_BYTE);
+    }
+
     byte[] getRest() {
         byte[] rest = from.asSlice(position).toArray(ValueLayout.JAVA_BYTE);
         position += rest.length;

@@ -1,6 +1,7 @@
 package io.leasehold.structures;
 
 import com.google.common.base.Preconditions;
+import com.google.common.base.Utf8;
 import com.google.common.collect.Lists;
 import com.google.common.hash.Hashing;
 import java.lang.foreign.MemorySegment;
@@ -25,6 +26,7 @@ import org.jspecify.annotations.Nullable;
 record Form(String shape, BiConsumer<@Nullable Object, CodecOutput> writer, Function<CodecInput, @Nullable Object> reader) {
     private static final int NAME_BYTES_MAX = 60;
     private static final int DIGEST_DIGITS = 16;
+    private static final List<Codec<?>> FIXED_LENGTH = List.of(Codec.INT, Codec.LONG, Codec.UUID_16);
 
     static <T> Form of(String shape, Class<T> type, BiConsumer<T, CodecOutput> writer, Function<CodecInput, T> reader) {
         return new Form(shape, (value, out) -> writer.accept(type.cast(Objects.requireNonNull(value, shape)), out), reader::apply);
@@ -37,7 +39,15 @@ record Form(String shape, BiConsumer<@Nullable Object, CodecOutput> writer, Func
             byte[] bytes = new byte[codec.encodedBytes((T) Objects.requireNonNull(value, "element"))];
             codec.encode((T) value, MemorySegment.ofArray(bytes));
             out.putBytes(bytes);
-        }, in -> codec.decode(MemorySegment.ofArray(in.getBytes())));
+        }, in -> readElement(codec, in.getBytes()));
+    }
+
+    /// The built-in codecs ignore surplus bytes and replace malformed text, which would give a collection a second form.
+    private static <T> T readElement(Codec<T> codec, byte[] bytes) {
+        T value = codec.decode(MemorySegment.ofArray(bytes));
+        Preconditions.checkArgument(codec.equals(Codec.UTF_8) ? Utf8.isWellFormed(bytes)
+                : !FIXED_LENGTH.contains(codec) || codec.encodedBytes(value) == bytes.length, "an element is malformed");
+        return value;
     }
 
     static boolean readFlag(CodecInput in) {
@@ -68,9 +78,8 @@ record Form(String shape, BiConsumer<@Nullable Object, CodecOutput> writer, Func
     /// A count, and the elements in the order of their bytes.
     Form set() {
         return of("set<" + shape + ">", Set.class, (set, out) -> writeSorted(set, out), in -> {
-            List<@Nullable Object> elements = readAll(in);
-            Set<@Nullable Object> set = new LinkedHashSet<>(elements);
-            Preconditions.checkArgument(set.size() == elements.size(), "a set has an element twice");
+            Set<@Nullable Object> set = new LinkedHashSet<>();
+            readSorted(in, () -> Preconditions.checkArgument(set.add(reader.apply(in)), "a set has an element twice"));
             return Collections.unmodifiableSet(set);
         });
     }
@@ -84,10 +93,11 @@ record Form(String shape, BiConsumer<@Nullable Object, CodecOutput> writer, Func
         }, _ -> null);
         return of("map<" + shape + "," + values.shape + ">", Map.class, (map, out) -> entries.writeSorted(map.entrySet(), out), in -> {
             Map<@Nullable Object, @Nullable Object> map = new LinkedHashMap<>();
-            for (int i = 1, count = readCount(in); i <= count; i++) {
+            readSorted(in, () -> {
+                int before = map.size();
                 map.put(reader.apply(in), values.reader.apply(in));
-                Preconditions.checkArgument(map.size() == i, "a map has a key twice");
-            }
+                Preconditions.checkArgument(map.size() > before, "a map has a key twice");
+            });
             return Collections.unmodifiableMap(map);
         });
     }
@@ -101,6 +111,18 @@ record Form(String shape, BiConsumer<@Nullable Object, CodecOutput> writer, Func
         encoded.sort(Arrays::compareUnsigned);
         out.putInt(encoded.size());
         encoded.forEach(out::putRaw);
+    }
+
+    /// Refuses any order but that of [#writeSorted], so a value has one form.
+    private static void readSorted(CodecInput in, Runnable readOne) {
+        byte[] previous = {};
+        for (int left = readCount(in); left > 0; left--) {
+            long before = in.remaining();
+            readOne.run();
+            byte[] element = in.lastTaken(before - in.remaining());
+            Preconditions.checkArgument(Arrays.compareUnsigned(previous, element) <= 0, "the elements of a set or map are out of order");
+            previous = element;
+        }
     }
 
     private List<@Nullable Object> readAll(CodecInput in) {

@@ -43,12 +43,7 @@ final class Inventory {
     List<StructureInfo> list() {
         List<StructureInfo> all = new ArrayList<>(session.isDurable() ? replicated() : List.of());
         for (NameEntry entry : connected(Session::names)) {
-            if (INTERNAL.matcher(entry.name()).matches()) {
-                continue;
-            }
-            if (!session.isOfCluster() && PART.matcher(entry.name()).matches()) {
-                all.add(new StructureInfo(entry.name(), Kind.OTHER, Shape.NONE, 0, 1, entry.bytes()));
-            } else {
+            if (!INTERNAL.matcher(entry.name()).matches()) {
                 // It may have been destroyed since.
                 (entry.kind() == AccessPolicy.Kind.HEAP ? heap(entry.name(), entry.bytes()) : memory(entry.name())).ifPresent(all::add);
             }
@@ -119,11 +114,18 @@ final class Inventory {
         return connected(now -> {
             try {
                 RemoteHeap heap = now.openHeap(name);
-                return Optional.of(of(name, StructureKind.readRoot(heap, (int) Math.min(heap.rootBytes(), QueueShape.ROOT_BYTES)), bytes));
+                MemorySegment root = StructureKind.readRoot(heap, (int) Math.min(heap.rootBytes(), QueueShape.ROOT_BYTES));
+                return Optional.of(isPart(name, root, heap.rootBytes()) ? other(name, bytes) : of(name, root, bytes));
             } catch (NoSuchNameException _) {
                 return Optional.empty();
             }
         });
+    }
+
+    /// A program may choose a name like that of a part, but only a cluster's root has a trailer.
+    private boolean isPart(String name, MemorySegment root, long rootBytes) {
+        long ownMax = StructureKind.ofFinished(root) == StructureKind.MAP ? MapRoot.bytes(MapRoot.ROOT_DEPTH_MAX) : QueueShape.ROOT_BYTES;
+        return !session.isOfCluster() && rootBytes > ownMax && PART.matcher(name).matches();
     }
 
     private static StructureInfo of(String name, MemorySegment root, long bytes) {
@@ -143,6 +145,10 @@ final class Inventory {
         } catch (IllegalArgumentException _) {
             // One damaged root must not hide the other names.
         }
+        return other(name, bytes);
+    }
+
+    private static StructureInfo other(String name, long bytes) {
         return new StructureInfo(name, Kind.OTHER, Shape.NONE, 0, 1, bytes);
     }
 }

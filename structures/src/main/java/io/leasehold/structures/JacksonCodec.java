@@ -1,13 +1,14 @@
 package io.leasehold.structures;
 
 import com.fasterxml.jackson.core.type.TypeReference;
+import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.ObjectWriter;
 import com.fasterxml.jackson.databind.SerializationFeature;
+import com.google.common.base.Preconditions;
 import java.io.IOException;
-import java.util.Objects;
 
 /// Codecs that store values as JSON. A program that uses this class adds `com.fasterxml.jackson.core:jackson-databind` itself.
 ///
@@ -30,7 +31,7 @@ public final class JacksonCodec {
 
     private static <T> Codec<T> of(String name, ObjectMapper mapper, JavaType type) {
         ObjectWriter writer = mapper.writerFor(type).without(SerializationFeature.INDENT_OUTPUT);
-        ObjectReader reader = mapper.readerFor(type);
+        ObjectReader reader = mapper.readerFor(type).with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
         return Codec.of("json:" + name, (value, out) -> {
             try {
                 out.putRaw(writer.writeValueAsBytes(value));
@@ -39,7 +40,9 @@ public final class JacksonCodec {
             }
         }, in -> {
             try {
-                return Objects.requireNonNull(reader.<T>readValue(in.getRest()), "the stored JSON is null");
+                T value = reader.readValue(in.getRest());
+                Preconditions.checkArgument(value != null, "the stored JSON is null");
+                return value;
             } catch (IOException e) {
                 throw new IllegalArgumentException("the stored bytes are no JSON of " + type + ": " + e.getMessage(), e);
             }

@@ -18,6 +18,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -42,6 +43,7 @@ public final class Leasehold implements AutoCloseable {
     private final Set<RemoteQueue<?>> queues = Collections.newSetFromMap(new MapMaker().weakKeys().makeMap());
     private final Set<RemoteAtomicLong> counters = Collections.newSetFromMap(new MapMaker().weakKeys().makeMap());
     private final Set<ReplicatedMemory> memories = Collections.newSetFromMap(new MapMaker().weakKeys().makeMap());
+    private final ConcurrentMap<String, RemoteLock> locks = new MapMaker().weakValues().makeMap();
     private final AtomicBoolean isClosed = new AtomicBoolean();
 
     private Leasehold(Session session, Runnable closeRest) {
@@ -105,9 +107,9 @@ public final class Leasehold implements AutoCloseable {
         return new MemoryBuilder(this, name, lengthBytes);
     }
 
-    /// Returns a handle of the lock `name`. Closing the client ends a hold on it.
+    /// Returns the client's one handle of the lock `name`. Closing the client ends a hold on it.
     public RemoteLock lock(String name) {
-        return RemoteLock.open(session, name);
+        return locks.computeIfAbsent(name, _ -> RemoteLock.open(session, name));
     }
 
     /// The structures that the client may read, by name. It takes a few round trips for each.
@@ -204,6 +206,7 @@ public final class Leasehold implements AutoCloseable {
     public void close() {
         if (isClosed.compareAndSet(false, true)) {
             try {
+                locks.values().forEach(RemoteLock::close);
                 queues.forEach(RemoteQueue::close);
                 maps.forEach(RemoteHashMap::close);
                 counters.forEach(RemoteAtomicLong::close);

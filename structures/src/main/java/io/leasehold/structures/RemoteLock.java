@@ -1,11 +1,16 @@
 package io.leasehold.structures;
 
 import com.google.common.base.Preconditions;
+import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.LeaseExpiredException;
+import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.Session;
+import io.leasehold.structures.internal.handle.Outage;
 import io.leasehold.structures.internal.lock.Tenure;
 import io.leasehold.structures.internal.memory.Durations;
 import io.leasehold.structures.internal.memory.leased.SystemSources;
+import java.lang.ref.Reference;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Objects;
@@ -15,6 +20,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -31,11 +37,13 @@ import org.jspecify.annotations.Nullable;
 /// }
 /// ```
 ///
-/// **A holder can lose the lock**: when it is paused or cut off for about 3 s, or when the node restarts. Another client may then have it
-/// before the holder notices. So pass the [#token] to whatever the lock protects, and have that refuse a lower token than it has seen.
+/// **A holder can lose the lock**: when it is paused or cut off for 1.5 s or more, when its connection breaks, or when the node restarts.
+/// Another client may then have it before the holder notices. So pass the [#token] to whatever the lock protects, and have that refuse a
+/// lower token than it has seen.
 ///
 /// The lock is not replicated and not strictly fair. A method that needs the node waits up to 10 s for an unreachable one, and then throws
-/// [io.leasehold.lease.NodeUnavailableException]. Two handles of one name exclude each other, even in one thread.
+/// [NodeUnavailableException]. Two handles of one name exclude each other, even in one thread; [Leasehold#lock]
+/// returns the same one each time.
 public final class RemoteLock implements Lock {
     /// The lock `NAME` is the named memory `lock/NAME`, also for a node's policy.
     static final String PREFIX = "lock/";
@@ -49,6 +57,7 @@ public final class RemoteLock implements Lock {
     /// The threads of this handle wait here, so that one of them at most asks the node.
     private final ReentrantLock local = new ReentrantLock(true);
     private volatile @Nullable Tenure tenure;
+    private volatile boolean isClosed;
 
     RemoteLock(Session session, String name, LongSupplier clock, InstantSource wallClock) {
         this.session = session;
@@ -127,16 +136,51 @@ public final class RemoteLock implements Lock {
 
     private boolean await(long timeoutNanos, boolean isInterruptible) {
         long startNanos = clock.getAsLong();
+        BooleanSupplier isCancelled = () -> isInterruptible && Thread.currentThread().isInterrupted();
         do {
             Duration left = Duration.ofNanos(Math.max(0, timeoutNanos - (clock.getAsLong() - startNanos)));
-            Optional<Tenure> begun = StructureKind.reconnecting(session, name, OUTAGE, true,
-                    now -> Tenure.begin(now, PREFIX + name, left, wallClock));
+            Optional<Tenure> begun = attempt(left, isCancelled);
             if (begun.isPresent()) {
-                tenure = begun.get();
+                adopt(begun.get());
                 return true;
             }
-        } while (clock.getAsLong() - startNanos < timeoutNanos && !(isInterruptible && Thread.currentThread().isInterrupted()));
+        } while (clock.getAsLong() - startNanos < timeoutNanos && !isCancelled.getAsBoolean());
         return false;
+    }
+
+    /// Asks until the node has answered once.
+    private Optional<Tenure> attempt(Duration timeout, BooleanSupplier isCancelled) {
+        Outage outage = new Outage(name, OUTAGE);
+        while (!isCancelled.getAsBoolean()) {
+            Preconditions.checkState(!isClosed, "the client of lock '%s' is closed", name);
+            try {
+                return Tenure.begin(session.successor(Duration.ZERO), PREFIX + name, timeout, wallClock);
+            } catch (OutcomeUnknownException e) {
+                // Whatever was granted ends by itself, so the lock is not acquired.
+                outage.sitOut(NodeUnavailableException.of("no answer came: " + e.getMessage(), e), true, true);
+            } catch (LeaseException e) {
+                outage.sitOut(e, true, true);
+            }
+        }
+        return Optional.empty();
+    }
+
+    private void adopt(Tenure begun) {
+        tenure = begun;
+        // The client refers to its handles weakly, and must find this one again while it is held.
+        CompletableFuture<Void> _ = begun.whenLost().thenRun(() -> Reference.reachabilityFence(this));
+        if (isClosed) {
+            begun.lose();
+        }
+    }
+
+    /// Ends the hold and the waits, which the end of the session does not do if that outlives the client.
+    void close() {
+        isClosed = true;
+        Tenure current = tenure;
+        if (current != null) {
+            current.lose();
+        }
     }
 
     private Tenure own() {

@@ -501,7 +501,7 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
     /// is lazy, and weakly consistent like the iterator.
     public Stream<E> scan() {
         requireOpen();
-        return Streams.stream(store.cursor(shape.isAcknowledged()));
+        return Streams.stream(shape.isAcknowledged() ? store.cursor(true) : iterator());
     }
 
     @Override

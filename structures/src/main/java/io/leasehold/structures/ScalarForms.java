@@ -39,15 +39,15 @@ final class ScalarForms {
         add(Integer.class, (value, out) -> out.putInt(value), CodecInput::getInt);
         add(Long.class, (value, out) -> out.putLong(value), CodecInput::getLong);
         // All NaNs are equal, so they get the same bits.
-        add(Float.class, (value, out) -> out.putInt(Float.floatToIntBits(value)), in -> Float.intBitsToFloat(in.getInt()));
-        add(Double.class, (value, out) -> out.putLong(Double.doubleToLongBits(value)), CodecInput::getDouble);
+        add(Float.class, (value, out) -> out.putInt(Float.floatToIntBits(value)), ScalarForms::getFloat);
+        add(Double.class, (value, out) -> out.putLong(Double.doubleToLongBits(value)), ScalarForms::getDouble);
         add(byte[].class, (value, out) -> out.putBytes(value), CodecInput::getBytes);
         add(String.class, ScalarForms::putText, ScalarForms::getText);
         add(UUID.class, (value, out) -> out.putLong(value.getMostSignificantBits()).putLong(value.getLeastSignificantBits()),
                 in -> new UUID(in.getLong(), in.getLong()));
-        add(BigInteger.class, (value, out) -> out.putBytes(value.toByteArray()), in -> new BigInteger(in.getBytes()));
+        add(BigInteger.class, (value, out) -> out.putBytes(value.toByteArray()), ScalarForms::getBig);
         add(BigDecimal.class, (value, out) -> out.putBytes(value.unscaledValue().toByteArray()).putInt(value.scale()),
-                in -> new BigDecimal(new BigInteger(in.getBytes()), in.getInt()));
+                in -> new BigDecimal(getBig(in), in.getInt()));
         addTimes();
     }
 
@@ -57,7 +57,7 @@ final class ScalarForms {
     private static void addTimes() {
         add(Instant.class, ScalarForms::putInstant, ScalarForms::getInstant);
         add(Duration.class, (value, out) -> out.putLong(value.getSeconds()).putInt(value.getNano()),
-                in -> Duration.ofSeconds(in.getLong(), in.getInt()));
+                in -> Duration.ofSeconds(in.getLong(), getNanos(in)));
         add(Period.class, (value, out) -> out.putInt(value.getYears()).putInt(value.getMonths()).putInt(value.getDays()),
                 in -> Period.of(in.getInt(), in.getInt(), in.getInt()));
         add(LocalDate.class, (value, out) -> out.putLong(value.toEpochDay()), in -> LocalDate.ofEpochDay(in.getLong()));
@@ -65,13 +65,13 @@ final class ScalarForms {
         add(LocalDateTime.class, (value, out) -> putInstant(value.toInstant(ZoneOffset.UTC), out),
                 in -> LocalDateTime.ofInstant(getInstant(in), ZoneOffset.UTC));
         add(ZoneOffset.class, (value, out) -> out.putInt(value.getTotalSeconds()), ScalarForms::getOffset);
-        add(ZoneId.class, (value, out) -> putText(value.getId(), out), in -> ZoneId.of(getText(in)));
+        add(ZoneId.class, (value, out) -> putText(value.getId(), out), ScalarForms::getZone);
         add(OffsetTime.class, (value, out) -> out.putLong(value.toLocalTime().toNanoOfDay()).putInt(value.getOffset().getTotalSeconds()),
                 in -> OffsetTime.of(LocalTime.ofNanoOfDay(in.getLong()), getOffset(in)));
         add(OffsetDateTime.class, (value, out) -> putInstant(value.toInstant(), out).putInt(value.getOffset().getTotalSeconds()),
                 in -> OffsetDateTime.ofInstant(getInstant(in), getOffset(in)));
         add(ZonedDateTime.class, (value, out) -> putText(value.getZone().getId(), putInstant(value.toInstant(), out)),
-                in -> ZonedDateTime.ofInstant(getInstant(in), ZoneId.of(getText(in))));
+                in -> ZonedDateTime.ofInstant(getInstant(in), getZone(in)));
         add(Year.class, (value, out) -> out.putInt(value.getValue()), in -> Year.of(in.getInt()));
         add(YearMonth.class, (value, out) -> out.putInt(value.getYear()).putByte((byte) value.getMonthValue()),
                 in -> YearMonth.of(in.getInt(), in.getByte()));
@@ -114,7 +114,40 @@ final class ScalarForms {
     }
 
     private static Instant getInstant(CodecInput in) {
-        return Instant.ofEpochSecond(in.getLong(), in.getInt());
+        return Instant.ofEpochSecond(in.getLong(), getNanos(in));
+    }
+
+    /// The JDK accepts several forms of some values. A map would list a key of a second form, and then neither find nor remove it.
+    private static <T> T canonical(T value, boolean isCanonical) {
+        Preconditions.checkArgument(isCanonical, "a number or a time is not in its canonical form");
+        return value;
+    }
+
+    private static float getFloat(CodecInput in) {
+        int bits = in.getInt();
+        return canonical(Float.intBitsToFloat(bits), Float.floatToIntBits(Float.intBitsToFloat(bits)) == bits);
+    }
+
+    private static double getDouble(CodecInput in) {
+        long bits = in.getLong();
+        return canonical(Double.longBitsToDouble(bits), Double.doubleToLongBits(Double.longBitsToDouble(bits)) == bits);
+    }
+
+    private static BigInteger getBig(CodecInput in) {
+        byte[] bytes = in.getBytes();
+        BigInteger value = new BigInteger(bytes);
+        return canonical(value, bytes.length == value.bitLength() / Byte.SIZE + 1);
+    }
+
+    private static int getNanos(CodecInput in) {
+        int nanos = in.getInt();
+        return canonical(nanos, nanos >= 0 && nanos < 1_000_000_000);
+    }
+
+    private static ZoneId getZone(CodecInput in) {
+        String id = getText(in);
+        ZoneId zone = ZoneId.of(id);
+        return canonical(zone, zone.getId().equals(id));
     }
 
     private static ZoneOffset getOffset(CodecInput in) {

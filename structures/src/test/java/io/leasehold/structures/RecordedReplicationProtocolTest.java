@@ -45,10 +45,11 @@ final class RecordedReplicationProtocolTest {
                 new Operation.Edits(edits), new Operation.Count(), new Operation.Read(1, 2), new Operation.Write(1, BYTES),
                 new Operation.FetchAdd(1, 2), new Operation.CompareSwap(1, 2, 3), new Operation.Put(List.of(BYTES)), new Operation.Take(1),
                 new Operation.Browse(1, 2), new Operation.Remove(1), new Operation.Acknowledge(1, List.of(2L)), new Operation.Release(1, 2),
-                new Operation.Renew(1, 2));
+                new Operation.Renew(1, 2), new Operation.BrowseAll(1, 2));
         return Stream.<Request.Body>concat(
                 operations.map(operation -> new Request.Propose(new Command(new UUID(1, 2), 3, 4, 5, operation))),
-                Stream.of(new Request.Authorise(1), new Request.Await(1, true), new Request.Describe(), new Request.Raft(1, BYTES)))
+                Stream.of(new Request.Authorise(1), new Request.Await(1, true), new Request.Describe(), new Request.Raft(1, BYTES),
+                        new Request.Names("n")))
                 .map(body -> new Request(6, 7, body).encode()).toList();
     }
 

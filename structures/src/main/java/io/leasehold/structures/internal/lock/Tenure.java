@@ -26,7 +26,7 @@ import java.util.concurrent.TimeUnit;
 public final class Tenure {
     private static final int CELL_BYTES = 64;
     public static final long BYTES = 2L * CELL_BYTES;
-    /// The lock of a client that has died is free after so long.
+    /// The session extends a lease by this at half-life, so a client that falls silent keeps the lock for 1.5 s to 6 s.
     private static final Duration TERM = Duration.ofSeconds(3);
     private static final Duration LIFE = Duration.ofSeconds(60);
     /// A waiter may have the free cell for so long, and looks for an interrupt as often.
@@ -125,8 +125,9 @@ public final class Tenure {
             return false;
         }
         Lease left = exchange(next);
-        left.close();
+        // Closing may wait for an unreachable node, which must not delay the signal.
         watch(next);
+        left.close();
         return !left.equals(next);
     }
 
@@ -140,7 +141,8 @@ public final class Tenure {
         return left;
     }
 
-    private synchronized void lose() {
+    /// Gives the lock up as lost, unless the hold is over.
+    public synchronized void lose() {
         if (over.getCount() > 0) {
             over.countDown();
             lease.relinquishNow();

@@ -1,0 +1,264 @@
+package io.leasehold.structures;
+
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.leasehold.lease.LeaseExpiredException;
+import io.leasehold.lease.MemoryNode;
+import io.leasehold.lease.NodeOptions;
+import io.leasehold.lease.SessionOptions;
+import io.leasehold.rdma.DeviceOptions;
+import io.leasehold.rdma.Link;
+import io.leasehold.testkit.Await;
+import io.leasehold.testsupport.Relay;
+import io.leasehold.testsupport.Tier;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// The lock as an application uses it: over TCP, and with the default options.
+@Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+final class RemoteLockTest {
+    private static final Duration LONG = Duration.ofSeconds(30);
+    private static final NodeOptions NODE = NodeOptions.ofMemory(16 << 20);
+    private static final SessionOptions TCP = SessionOptions.defaults().withDevice(DeviceOptions.soft().withLinks(Link.TCP));
+
+    private final List<AutoCloseable> opened = new ArrayList<>();
+    private final ExecutorService threads = Executors.newCachedThreadPool(Thread.ofPlatform().daemon().factory());
+
+    @AfterEach
+    void close() throws Exception {
+        threads.shutdownNow();
+        for (AutoCloseable each : opened.reversed()) {
+            each.close();
+        }
+    }
+
+    private <T extends AutoCloseable> T own(T resource) {
+        opened.add(resource);
+        return resource;
+    }
+
+    private String start(NodeOptions options) {
+        return "127.0.0.1:" + own(MemoryNode.start(options)).address().port();
+    }
+
+    private Relay relayTo(String node) throws IOException {
+        return own(new Relay(Integer.parseInt(node.substring(node.indexOf(':') + 1))));
+    }
+
+    private Leasehold connect(String nodes) {
+        return own(Leasehold.builder().nodes(nodes).options(TCP).connect());
+    }
+
+    private static long tokenOfOneHold(RemoteLock lock) {
+        lock.lock();
+        try {
+            return lock.token();
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    private static RemoteLock acquired(Leasehold client) {
+        RemoteLock lock = client.lock("lock");
+        assertThat(lock.tryLock()).isTrue();
+        return lock;
+    }
+
+    private static void assertLost(RemoteLock lock) throws Exception {
+        lock.whenLost().get(LONG.toSeconds(), SECONDS);
+        assertThat(lock.isHeldByCurrentThread()).isFalse();
+        assertThatThrownBy(lock::lock).isInstanceOf(LeaseExpiredException.class);
+        assertThatThrownBy(lock::unlock).isInstanceOf(LeaseExpiredException.class);
+        assertThatThrownBy(lock::unlock).isInstanceOf(IllegalMonitorStateException.class);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void holdersExcludeEachOther_andTheirTokensIncrease(boolean isCluster) throws Exception {
+        String nodes = start(NODE) + (isCluster ? "," + start(NODE.withNode(1)) : "");
+        List<Leasehold> clients = Stream.generate(() -> connect(nodes)).limit(3).toList();
+        List<Long> tokens = Collections.synchronizedList(new ArrayList<>());
+        int count = Tier.of(24, 300);
+        List<Callable<Object>> workers = IntStream.range(0, count).mapToObj(worker -> Executors.callable(() -> {
+            Leasehold client = clients.get(worker % 3);
+            // Half of the threads share the client's handle, and the others meet at the node.
+            RemoteLock lock = worker % 2 == 0 ? client.lock("lock") : RemoteLock.open(client.session(), "lock");
+            try (RemoteAtomicLong counter = client.counter("counter").open()) {
+                for (int i = 0; i < 4; i++) {
+                    lock.lock();
+                    try {
+                        counter.set(counter.get() + 1);
+                        tokens.add(lock.token());
+                    } finally {
+                        lock.unlock();
+                    }
+                }
+            }
+        })).toList();
+        for (Future<Object> worker : threads.invokeAll(workers)) {
+            worker.get();
+        }
+        assertThat(clients.getFirst().counter("counter").open().get()).isEqualTo(4L * count);
+        assertThat(tokens).isSorted().doesNotHaveDuplicates();
+    }
+
+    @Test
+    void itIsReentrant_andBelongsToOneThread() throws Exception {
+        String node = start(NODE);
+        Leasehold client = connect(node);
+        RemoteLock other = connect(node).lock("lock");
+        long token = acquired(client).token();
+        // The client's handle must last while it is held, although the program keeps no reference.
+        System.gc();
+        RemoteLock lock = acquired(client);
+        CompletableFuture<Void> lost = lock.whenLost();
+        assertThat(lock.token()).isEqualTo(token);
+        assertThat(threads.submit(() -> lock.tryLock() || lock.tryLock(1, MILLISECONDS) || lock.isHeldByCurrentThread()).get()).isFalse();
+        assertThatThrownBy(threads.submit(lock::unlock)::get).hasCauseInstanceOf(IllegalMonitorStateException.class);
+        lock.unlock();
+        assertThat(other.tryLock() || other.tryLock(Long.MIN_VALUE, SECONDS) || other.tryLock(20, MILLISECONDS)).isFalse();
+        lock.unlock();
+        assertThat(other.tryLock(0, SECONDS)).isTrue();
+        assertThat(other.token()).isGreaterThan(token);
+        assertThat(lost).isNotDone();
+        assertThatThrownBy(lock::token).isInstanceOf(IllegalMonitorStateException.class);
+    }
+
+    private static <T> FutureTask<T> interruptedWhileWaiting(Callable<T> body) {
+        FutureTask<T> task = new FutureTask<>(body);
+        Thread thread = Thread.ofPlatform().daemon().start(task);
+        Await.until(LONG, "a wait for the node", () -> task.isDone() || thread.getState() == Thread.State.TIMED_WAITING);
+        thread.interrupt();
+        return task;
+    }
+
+    @Test
+    void anInterruptEndsOnlyTheInterruptibleWaits() throws Exception {
+        String node = start(NODE);
+        RemoteLock held = acquired(connect(node));
+        RemoteLock lock = connect(node).lock("lock");
+        for (Callable<Boolean> wait : List.<Callable<Boolean>>of(() -> lock.tryLock(Long.MAX_VALUE, SECONDS), () -> {
+            lock.lockInterruptibly();
+            return true;
+        })) {
+            assertThatThrownBy(interruptedWhileWaiting(wait)::get).hasCauseInstanceOf(InterruptedException.class);
+            Thread.currentThread().interrupt();
+            assertThatThrownBy(wait::call).isInstanceOf(InterruptedException.class);
+            assertThat(Thread.interrupted()).isFalse();
+        }
+        Future<Boolean> stubborn = interruptedWhileWaiting(() -> tokenOfOneHold(lock) > 0 && Thread.interrupted());
+        assertThat(Await.holdsWithin(Duration.ofMillis(300), stubborn::isDone)).isFalse();
+        held.unlock();
+        assertThat(stubborn.get()).isTrue();
+    }
+
+    @Test
+    void aWaitForAnUnreachableNodeCanBeInterrupted() throws Exception {
+        Relay relay = relayTo(start(NODE));
+        RemoteLock lock = acquired(connect(relay.address()));
+        relay.cut();
+        assertLost(lock);
+        assertThatThrownBy(interruptedWhileWaiting(() -> lock.tryLock(1_000, SECONDS))::get).hasCauseInstanceOf(InterruptedException.class);
+        relay.restore();
+        assertThat(tokenOfOneHold(lock)).isPositive();
+    }
+
+    @Tag("long")
+    @ParameterizedTest
+    @ValueSource(ints = {4, 60})
+    void aHoldOutlastsTheNodesLongestTerm_whileOthersWait(int termSeconds) throws Exception {
+        Duration term = Duration.ofSeconds(termSeconds);
+        String node = start(NODE.withTerms(term, NODE.sessionTerm()));
+        RemoteLock lock = acquired(connect(node));
+        long token = lock.token();
+        CompletableFuture<Void> lost = lock.whenLost();
+        List<Future<Long>> waiters = Stream.generate(() -> connect(node).lock("lock")).limit(4)
+                .map(other -> threads.submit(() -> tokenOfOneHold(other))).toList();
+        assertThat(Await.holdsWithin(term.plusSeconds(6), () -> lost.isDone() || waiters.stream().anyMatch(Future::isDone))).isFalse();
+        lock.unlock();
+        for (Future<Long> waiter : waiters) {
+            assertThat(waiter.get()).isGreaterThan(token);
+        }
+    }
+
+    @Tag("long")
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aHolderThatIsCutOffIsSignalled_andAnotherTakesOver(boolean isSilent) throws Exception {
+        String node = start(NODE);
+        Relay relay = relayTo(node);
+        RemoteLock lock = acquired(connect(relay.address()));
+        RemoteLock other = connect(node).lock("lock");
+        long token = lock.token();
+        (isSilent ? (Runnable) relay::hold : (Runnable) relay::cut).run();
+        long next = tokenOfOneHold(other);
+        assertThat(next).isGreaterThan(token);
+        if (isSilent) {
+            assertThat(lock.isHeldByCurrentThread()).as("the holder's clock ends the lease first").isFalse();
+        }
+        assertLost(lock);
+        relay.restore();
+        assertThat(tokenOfOneHold(lock)).isGreaterThan(next);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void closingTheClientFreesItsLock_andEndsItsWaits(boolean isOnBorrowedSession) throws Exception {
+        String node = start(NODE);
+        Leasehold client = isOnBorrowedSession ? Leasehold.on(connect(node).session()) : connect(node);
+        Leasehold other = connect(node);
+        assertThat(other.lock("taken").tryLock()).isTrue();
+        RemoteLock lock = acquired(client);
+        RemoteLock taken = client.lock("taken");
+        Future<Long> waiter = interruptedWhileWaiting(() -> tokenOfOneHold(taken));
+        client.close();
+        assertLost(lock);
+        assertThat(other.lock("lock").tryLock(LONG.toSeconds(), SECONDS)).isTrue();
+        assertThatThrownBy(waiter::get).hasCauseInstanceOf(IllegalStateException.class);
+        assertThatIllegalStateException().isThrownBy(lock::lock);
+    }
+
+    @Test
+    void aRestartOfTheNodeEndsTheHold_andTokensGoOnIncreasing() throws Exception {
+        MemoryNode node = own(MemoryNode.start(NODE));
+        int port = node.address().port();
+        RemoteLock lock = acquired(connect("127.0.0.1:" + port));
+        long token = lock.token();
+        node.close();
+        assertLost(lock);
+        Future<Long> next = threads.submit(() -> tokenOfOneHold(lock));
+        start(NODE.withDevice(NODE.device().withAddress("127.0.0.1", port)));
+        assertThat(next.get()).isGreaterThan(token);
+    }
+
+    @Test
+    void destroyingTheLockEndsTheHold() throws Exception {
+        String node = start(NODE);
+        RemoteLock lock = acquired(connect(node));
+        Leasehold other = connect(node);
+        other.destroy(other.describe("lock").orElseThrow());
+        assertThat(tokenOfOneHold(other.lock("lock"))).isGreaterThan(lock.token());
+        assertLost(lock);
+    }
+}
