@@ -29,6 +29,7 @@ import io.leasehold.rdma.QueuePair;
 import io.leasehold.rdma.QueuePairOptions;
 import io.leasehold.rdma.RdmaDevice;
 import io.leasehold.rdma.SendBatch;
+import io.leasehold.rdma.Tls;
 import io.leasehold.rdma.WorkCompletion;
 import io.leasehold.rdma.WorkCompletionOpcode;
 import io.leasehold.rdma.WorkCompletionStatus;
@@ -68,9 +69,13 @@ public final class RawClient implements AutoCloseable {
     int wordKey;
 
     RawClient(EndpointAddress node, Link link, UUID id) {
+        this(node, link, id, Tls.NONE);
+    }
+
+    RawClient(EndpointAddress node, Link link, UUID id, Tls tls) {
         this.node = node;
         this.id = id;
-        device = RdmaDevice.open(DeviceOptions.soft().withLinks(link));
+        device = RdmaDevice.open(DeviceOptions.soft().withLinks(link), tls);
         domain = device.allocateProtectionDomain();
         memory = domain.register(arena.allocate(SCRATCH_AT + 65_536, 4096), EnumSet.of(AccessFlag.LOCAL_WRITE));
         controlCompletions = device.createCompletionQueue(1024);
