@@ -7,7 +7,11 @@ import java.util.stream.Stream;
 /// Every decoder of Leasehold, and how the fuzzer reaches them: the first byte of an input chooses, the others are read.
 public final class Decoders {
     private static final List<Decoder> ALL = Stream.of(FabricDecoders.all(), RendezvousDecoders.all(), ExchangeDecoders.all(),
-            LeaseDecoders.all(), StructureDecoders.all(), KvsDecoders.all()).flatMap(List::stream).toList();
+            LeaseDecoders.all(), StructureDecoders.all(), KvsDecoders.all(), ReplicationDecoders.all(), CodecDecoders.all(),
+            DumpDecoders.all(), SettingsDecoders.all(), TlsDecoders.all()).flatMap(List::stream).toList();
+    /// The system property with a text that the names of the decoders to try must have.
+    static final String ONLY_PROPERTY = "leasehold.fuzz.only";
+    private static final String ONLY = System.getProperty(ONLY_PROPERTY, "");
 
     private Decoders() {
     }
@@ -24,22 +28,22 @@ public final class Decoders {
 
     /// Called by the fuzzer before the first input: what it takes to load the decoders is not the input's fault.
     public static void fuzzerInitialize() throws Exception {
-        for (byte[] seed : seeds()) {
+        for (byte[] seed : seeds(ONLY)) {
             fuzzerTestOneInput(seed);
         }
     }
 
     /// Called by the fuzzer for each input.
     public static void fuzzerTestOneInput(byte[] input) throws Exception {
-        if (input.length > 0) {
+        if (input.length > 0 && of(input).name().contains(ONLY)) {
             of(input).reads().read(Arrays.copyOfRange(input, 1, input.length));
         }
     }
 
-    /// An input for each seed of each decoder.
-    static List<byte[]> seeds() {
-        return Stream.iterate(0, i -> i < ALL.size(), i -> i + 1).flatMap(i -> ALL.get(i).seeds().stream().map(seed -> input(i, seed)))
-                .toList();
+    /// An input for each seed of each decoder whose name has `text`.
+    static List<byte[]> seeds(String text) {
+        return Stream.iterate(0, i -> i < ALL.size(), i -> i + 1).filter(i -> ALL.get(i).name().contains(text))
+                .flatMap(i -> ALL.get(i).seeds().stream().map(seed -> input(i, seed))).toList();
     }
 
     private static byte[] input(int decoder, byte[] bytes) {

@@ -40,6 +40,9 @@ public final class FuzzMain implements Callable<Integer> {
     @Option(names = "--seed", defaultValue = "0", description = "what chance begins with; 0 for another each time")
     private int seed;
 
+    @Option(names = "--only", paramLabel = "TEXT", description = "try only the decoders whose names have this text, such as dump or codec")
+    private String only = "";
+
     @Option(names = "--input", paramLabel = "HEX", description = "try this one input, as a report shows it, and nothing else")
     private String input = "";
 
@@ -65,6 +68,10 @@ public final class FuzzMain implements Callable<Integer> {
             out.println("it keeps its promises");
             return 0;
         }
+        if (Decoders.seeds(only).isEmpty()) {
+            out.println("no decoder has '" + only + "' in its name; there are " + Decoders.all());
+            return CommandLine.ExitCode.USAGE;
+        }
         Path directory = Files.createTempDirectory("leasehold-fuzz");
         try {
             return fuzz(directory);
@@ -76,10 +83,11 @@ public final class FuzzMain implements Callable<Integer> {
     private int fuzz(Path directory) throws IOException, InterruptedException {
         Path corpus = Files.createDirectory(directory.resolve("corpus"));
         int count = 0;
-        for (byte[] one : Decoders.seeds()) {
+        for (byte[] one : Decoders.seeds(only)) {
             Files.write(corpus.resolve("seed-" + count++), one);
         }
-        out.println("fuzzing " + Decoders.all().size() + " decoders from " + count + " seeds for " + seconds + " s");
+        long decoders = Decoders.all().stream().filter(decoder -> decoder.name().contains(only)).count();
+        out.println("fuzzing " + decoders + " decoders from " + count + " seeds for " + seconds + " s");
         Process fuzzer = new ProcessBuilder(command(directory, corpus)).directory(directory.toFile()).redirectErrorStream(true).start();
         fuzzer.getOutputStream().close();
         try (BufferedReader lines = fuzzer.inputReader(StandardCharsets.UTF_8)) {
@@ -90,7 +98,8 @@ public final class FuzzMain implements Callable<Integer> {
     }
 
     private List<String> command(Path directory, Path corpus) {
-        Jvm jvm = Jvm.of("com.code_intelligence.jazzer.Jazzer").options("-Xmx1g", "--sun-misc-unsafe-memory-access=allow");
+        Jvm jvm = Jvm.of("com.code_intelligence.jazzer.Jazzer").options("-Xmx1g", "--sun-misc-unsafe-memory-access=allow",
+                "-D" + Decoders.ONLY_PROPERTY + "=" + only);
         // Its checks for injections are of no use here, and its own mutations of inputs know no binary formats.
         return jvm.arguments("--target_class=" + Decoders.class.getName(),
                 "--instrumentation_includes=io.leasehold.**", "--custom_hook_includes=io.leasehold.**", "--reproducer_path=" + directory,

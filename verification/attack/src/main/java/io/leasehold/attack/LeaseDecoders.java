@@ -2,8 +2,10 @@ package io.leasehold.attack;
 
 import static io.leasehold.attack.Decoder.promise;
 
+import io.leasehold.lease.AccessPolicy.Kind;
 import io.leasehold.lease.ClusterConf;
 import io.leasehold.lease.LeaseMode;
+import io.leasehold.lease.NameEntry;
 import io.leasehold.lease.internal.membership.Registration;
 import io.leasehold.lease.internal.protocol.AwaitChange;
 import io.leasehold.lease.internal.protocol.CallCodec;
@@ -35,6 +37,8 @@ public final class LeaseDecoders {
                         new ControlMessage.Relinquish(List.of(1L, 2L)), new ControlMessage.OpenNamed("name", 64, true),
                         new ControlMessage.Retire(3, List.of(new ControlMessage.Range(64, 64))),
                         new ControlMessage.Keys(1, 2, 1, 0, List.of(new ControlMessage.LeaseKey(1, 2))),
+                        new ControlMessage.ListNames(5), new ControlMessage.Names(List.of(new NameEntry(Kind.HEAP, "map", 64),
+                                new NameEntry(Kind.NAMED, "zoë", 8)), 9),
                         new ControlMessage.Failed(ControlMessage.Reason.CONFLICT, "later")).map(LeaseDecoders::encoded).toList()),
                 new Decoder("call message", LeaseDecoders::calls, List.of(encoded(new CallCodec.Message(3, List.of(
                         new CallFrame.Request(1, "provider", 2, true, 3), new CallFrame.Data(1, MemorySegment.ofArray(new byte[3])),

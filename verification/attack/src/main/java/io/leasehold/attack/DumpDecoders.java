@@ -1,0 +1,77 @@
+package io.leasehold.attack;
+
+import static io.leasehold.attack.Decoder.promise;
+import static io.leasehold.attack.RendezvousDecoders.text;
+
+import com.google.common.hash.Hashing;
+import com.google.common.primitives.Bytes;
+import io.leasehold.structures.StructureInfo.Kind;
+import io.leasehold.tools.dump.DumpReader;
+import io.leasehold.tools.dump.DumpWriter;
+import io.leasehold.tools.dump.Item;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// What `leasehold restore` reads of a dump.
+final class DumpDecoders {
+    private static final int DIGEST_BYTES = 32;
+
+    private DumpDecoders() {
+    }
+
+    static List<Decoder> all() {
+        return List.of(new Decoder("dump", DumpDecoders::dump, Stream.of(
+                written(List.of(new Item.Structure(Kind.MAP, "map", List.of("utf8", "long"), 0, Duration.ZERO, 3, 2),
+                        new Item.Entry(text("key"), new byte[8], 1000))),
+                written(List.of(new Item.Structure(Kind.QUEUE, "queue", List.of("utf8"), 9, Duration.ofSeconds(1), 0, 1),
+                        new Item.Bytes(text("one")), new Item.Bytes(text("")))),
+                written(List.of(new Item.Structure(Kind.COUNTER, "counter", List.of(), 8, Duration.ZERO, 0, 1), new Item.Bytes(new byte[8]),
+                        new Item.Structure(Kind.MEMORY, "memory", List.of(), 4, Duration.ZERO, 0, 1), new Item.Bytes(new byte[4]))))
+                .map(dump -> Arrays.copyOf(dump, dump.length - DIGEST_BYTES)).toList()));
+    }
+
+    private static byte[] written(List<Item> items) {
+        var bytes = new ByteArrayOutputStream();
+        try {
+            DumpWriter writer = new DumpWriter(bytes);
+            items.forEach(writer::write);
+            writer.finish();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return bytes.toByteArray();
+    }
+
+    /// Whoever writes a bad dump can also compute its digest, so the right one is appended.
+    private static void dump(byte[] body) {
+        byte[] dump = Bytes.concat(body, Hashing.sha256().hashBytes(body).asBytes());
+        List<Item.Structure> verified = verified(dump);
+        List<Item> items = new ArrayList<>();
+        try {
+            DumpReader.read(new ByteArrayInputStream(dump), items::add);
+        } catch (IOException e) {
+            promise(verified == null, "a dump that passes the check can be read, and this cannot: " + e);
+            return;
+        }
+        promise(items.stream().filter(Item.Structure.class::isInstance).toList().equals(verified), "the check finds the same structures");
+        promise(Arrays.equals(written(items), dump), "a dump has one form");
+        dump[Math.floorMod(Arrays.hashCode(body), dump.length)] ^= 1;
+        promise(verified(dump) == null, "a dump with a wrong bit is refused");
+    }
+
+    private static @Nullable List<Item.Structure> verified(byte[] dump) {
+        try {
+            return DumpReader.verify(new ByteArrayInputStream(dump));
+        } catch (IOException e) {
+            return null;
+        }
+    }
+}

@@ -1,0 +1,65 @@
+package io.leasehold.attack;
+
+import static io.leasehold.attack.Decoder.promise;
+import static io.leasehold.attack.RendezvousDecoders.text;
+
+import io.leasehold.structures.internal.replicated.protocol.Answer;
+import io.leasehold.structures.internal.replicated.protocol.Command;
+import io.leasehold.structures.internal.replicated.protocol.Edit;
+import io.leasehold.structures.internal.replicated.protocol.Layout;
+import io.leasehold.structures.internal.replicated.protocol.Operation;
+import io.leasehold.structures.internal.replicated.protocol.Place;
+import io.leasehold.structures.internal.replicated.protocol.Request;
+import io.leasehold.structures.internal.replicated.protocol.Response;
+import io.leasehold.structures.internal.replicated.protocol.Spec;
+import io.leasehold.structures.internal.replicated.protocol.Structure;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/// What durable nodes and their clients read of each other.
+final class ReplicationDecoders {
+    private static final Spec SPEC = new Spec(Spec.Kind.QUEUE, "jobs", List.of("utf8"), 9, 1000);
+    private static final List<Layout.Member> MEMBERS = List.of(new Layout.Member(0, 0, "db1:7471", 5, false));
+
+    private ReplicationDecoders() {
+    }
+
+    static List<Decoder> all() {
+        return List.of(new Decoder("replication request", bytes -> message(bytes, Request::decode, Request::encode), requests()),
+                new Decoder("replication response", bytes -> message(bytes, Response::decode, Response::encode), responses()));
+    }
+
+    private static List<byte[]> requests() {
+        Stream<Request.Body> proposals = Stream.<Operation>of(new Operation.Create(SPEC, 3, List.of(0, 1), 1),
+                        new Operation.Destroy(Spec.Kind.MAP, "map"), new Operation.Found(1, MEMBERS), new Operation.Join(1, 2, "db2:7471"),
+                        new Operation.Edits(List.of(Edit.reading(text("key")))), new Operation.Write(8, new byte[3]),
+                        new Operation.Put(List.of(text("one"))), new Operation.BrowseAll(1, 2), new Operation.Acknowledge(1, List.of(2L)))
+                .map(operation -> new Request.Propose(Command.repeatable(1, operation)));
+        return Stream.concat(proposals, Stream.of(new Request.Await(1, true), new Request.Names("a"), new Request.Raft(1, new byte[3])))
+                .map(body -> new Request(7, 1, body).encode()).toList();
+    }
+
+    private static List<byte[]> responses() {
+        Layout layout = new Layout(7, 1, MEMBERS, List.of(new Layout.Group(1, 1, List.of(0), List.of(0), MEMBERS, 2)));
+        return Stream.<Answer>of(new Answer.Missing("jobs"), new Answer.Edited(List.of(new Answer.Outcome(true, true, text("old")))),
+                        new Answer.Elements(List.of(new Answer.Element(1, text("one"))), 2, true), new Answer.Authority(1, 2, "heap"),
+                        new Answer.Listing(layout, Optional.of(new Structure(SPEC, 3, List.of(new Place(1, 1))))),
+                        new Answer.Status(7, 8, layout, List.of(new Answer.Progress(1, 0, 2, 3, 4, List.of(0)))))
+                .map(answer -> new Response(1, answer).encode()).toList();
+    }
+
+    /// The protocol is lenient about flags and texts, so a message may have several forms. Replicas must read the one that is logged alike.
+    private static <T> void message(byte[] bytes, Function<byte[], T> decode, Function<T, byte[]> encode) {
+        T message;
+        try {
+            message = decode.apply(bytes);
+        } catch (IllegalArgumentException e) {
+            return;
+        }
+        byte[] again = encode.apply(message);
+        promise(Arrays.equals(encode.apply(decode.apply(again)), again), "a message comes back as it was: " + message);
+    }
+}
