@@ -1,0 +1,110 @@
+package io.leasehold.checks;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.leasehold.lease.DurableNode;
+import io.leasehold.lease.NodeOptions;
+import io.leasehold.rdma.Link;
+import io.leasehold.structures.Codec;
+import io.leasehold.structures.Leasehold;
+import io.leasehold.structures.Members;
+import io.leasehold.testkit.Await;
+import io.leasehold.testsupport.Jvm;
+import io.leasehold.testsupport.Ports;
+import java.io.File;
+import java.io.IOException;
+import java.lang.foreign.MemorySegment;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Moves the data of a running released node into a replicated cluster, with `leasehold dump` and `leasehold restore`.
+// An interrupt does not end a read from a child process, so the timeout needs a thread of its own.
+@Timeout(value = 180, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Tag("long")
+final class MigrationTest {
+    private static final NodeOptions OPTIONS = NodeOptions.ofMemory(128 << 20);
+
+    private final List<DurableNode> cluster = new ArrayList<>();
+
+    @TempDir
+    Path directory;
+
+    @AfterEach
+    void stopCluster() {
+        cluster.parallelStream().forEach(DurableNode::close);
+    }
+
+    private static String leasehold(int status, Object... arguments) throws IOException, InterruptedException {
+        Path tools = Project.ROOT.resolve("tools/target");
+        Process process = Jvm.of("io.leasehold.tools.LeaseholdMain").shortLived().arguments(List.of(arguments)).arguments("--timeout", "30")
+                .classPath(tools.resolve("classes") + File.pathSeparator + Files.readString(tools.resolve("classpath")).strip())
+                .builder().redirectErrorStream(true).start();
+        String output = new String(process.getInputStream().readAllBytes(), UTF_8);
+        assertThat(process.waitFor()).as(output).isEqualTo(status);
+        return output;
+    }
+
+    private String startCluster() {
+        List<Integer> ports = Stream.generate(Ports::unused).limit(3).toList();
+        List<String> addresses = ports.stream().map(port -> "127.0.0.1:" + port).toList();
+        for (int node = 0; node < ports.size(); node++) {
+            cluster.add(DurableNode.start(OPTIONS.withNode(node).withDevice(OPTIONS.device().withAddress("127.0.0.1", ports.get(node))),
+                    directory.resolve("node-" + node), addresses));
+        }
+        return String.join(",", addresses);
+    }
+
+    @Test
+    void aDumpOfARunningReleasedNodeRestoresWholeIntoAReplicatedCluster() throws Exception {
+        Path classes = directory.resolve("classes");
+        Path file = directory.resolve("dump");
+        ReleasedClient.compile(classes);
+        String members = startCluster();
+        try (Nodes nodes = Nodes.start(List.of(Nodes.Version.RELEASED));
+                ReleasedClient released = new ReleasedClient(classes, Link.TCP, nodes.addresses());
+                Leasehold source = Leasehold.connect(nodes.addresses().getFirst().toString());
+                Leasehold target = Leasehold.connect(members)) {
+            released.run(Client.Step.STORE);
+            assertThat(leasehold(2, "dump", "--node", nodes.addresses().getFirst(), file)).contains("name the structures");
+            leasehold(0, "dump", "--node", nodes.addresses().getFirst(), file, "map", "plain", "bounded", "acknowledged", "memory");
+            Await.until(Duration.ofSeconds(60), "all have joined",
+                    () -> target.members().list().stream().filter(member -> member.state() == Members.State.ACTIVE).count() == 3);
+            leasehold(0, "restore", "--node", members, "--replicas", 3, file);
+
+            assertHoldsTheSame(target, source);
+            // The dump has changed nothing at its source.
+            released.run(Client.Step.READ_AND_CHANGE);
+            assertThat(leasehold(0, "dump", "--node", members, directory.resolve("again"))).contains("5 structures with 188 items");
+            assertThat(Files.size(directory.resolve("again"))).isEqualTo(Files.size(file));
+        }
+    }
+
+    private static void assertHoldsTheSame(Leasehold target, Leasehold source) {
+        assertThat(target.list()).hasSize(5).allSatisfy(info -> assertThat(info).returns(3, copy -> copy.replicas())
+                .usingRecursiveComparison().comparingOnlyFields("name", "kind", "shape")
+                .isEqualTo(source.describe(info.name()).orElseThrow()));
+        var map = target.map("map", Codec.UTF_8, Codec.UTF_8).open();
+        assertThat(Map.copyOf(map)).hasSize(152).isEqualTo(Map.copyOf(source.map("map", Codec.UTF_8, Codec.UTF_8).open()));
+        assertThat(map.scan().filter(entry -> !entry.timeToLive().isZero())).singleElement()
+                .satisfies(entry -> assertThat(entry.timeToLive()).isBetween(Duration.ofMinutes(55), Duration.ofMinutes(61)));
+        for (String name : List.of("plain", "bounded")) {
+            assertThat(List.copyOf(target.queue(name, Codec.UTF_8).open())).isNotEmpty()
+                    .isEqualTo(List.copyOf(source.queue(name, Codec.UTF_8).open()));
+        }
+        assertThat(List.copyOf(target.queue("acknowledged", Codec.UTF_8).open())).containsExactly("given back", "waiting");
+        byte[] start = new byte[6];
+        target.memory("memory", 4096).replicas(3).open().read(0, MemorySegment.ofArray(start));
+        assertThat(start).asString(UTF_8).isEqualTo("stored");
+    }
+}
