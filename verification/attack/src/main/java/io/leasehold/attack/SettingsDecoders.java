@@ -5,16 +5,19 @@ import static io.leasehold.attack.RendezvousDecoders.file;
 import static io.leasehold.attack.RendezvousDecoders.text;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.common.base.Preconditions;
 import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.PolicyFile;
 import io.leasehold.rdma.Tls;
 import io.leasehold.rdma.text.TimeSpan;
+import io.leasehold.rdma.text.WordFile;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 
 /// What a node reads of the files that set it up.
@@ -62,12 +65,15 @@ final class SettingsDecoders {
         }
     }
 
-    /// The only public way to the parser would start a node. The command line overrides `http`, whose host the parser would look up.
+    /// The only public way to the parser would start a node.
     private static void settings(Path file) {
+        // The parser looks up the host of `http`, and no name that the fuzzer invents may reach a name server.
+        WordFile.read(file, "settings",
+                words -> Preconditions.checkArgument(!words.getFirst().toLowerCase(Locale.ROOT).contains("http"), "it is not tried"));
         try {
             Method parse = Class.forName("io.leasehold.lease.NodeArguments").getDeclaredMethod("parse", List.class);
             parse.setAccessible(true);
-            parse.invoke(null, List.of("--settings", file.toString(), "--http", "0"));
+            parse.invoke(null, List.of("--settings", file.toString()));
         } catch (InvocationTargetException e) {
             // A wrong value is refused by the name of its option, and not by that of the file.
             if (!(e.getCause() instanceof IllegalArgumentException)) {
