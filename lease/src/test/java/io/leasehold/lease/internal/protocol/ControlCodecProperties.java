@@ -3,7 +3,9 @@ package io.leasehold.lease.internal.protocol;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import io.leasehold.lease.AccessPolicy.Kind;
 import io.leasehold.lease.LeaseMode;
+import io.leasehold.lease.NameEntry;
 import io.leasehold.lease.internal.protocol.ControlMessage.Failed;
 import io.leasehold.lease.internal.protocol.ControlMessage.LeaseKey;
 import io.leasehold.lease.internal.protocol.ControlMessage.OpenNamed;
@@ -97,6 +99,8 @@ final class ControlCodecProperties {
                 Collections.nCopies(ControlCodec.GRANTS_MAX - 1, new ControlMessage.Range(1, 1))), buffer);
         ControlCodec.encode(1, new ControlMessage.GrantedAll(new ControlMessage.Granted(1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1),
                 Collections.nCopies(ControlCodec.GRANTS_MAX - 1, new ControlMessage.OtherGrant(1, 1, 1, 1, 1))), buffer);
+        NameEntry longest = new NameEntry(Kind.HEAP, name, 1);
+        ControlCodec.encode(1, new ControlMessage.Names(Collections.nCopies(ControlCodec.NAMES_MAX, longest), 1), buffer);
         assertThatIllegalArgumentException().isThrownBy(() -> ControlCodec.encode(1, new OpenNamed(name + "x", 1, true), buffer))
                 .withMessageContaining("256");
         assertThatIllegalArgumentException().isThrownBy(() -> ControlCodec.encode(1, new OpenNamed("\ud800", 1, true), buffer));
@@ -123,7 +127,7 @@ final class ControlCodecProperties {
         List<Arbitrary<ControlMessage>> all = Stream.of(ControlMessage.Request.class, ControlMessage.Reply.class)
                 .flatMap(kind -> Arrays.stream(kind.getPermittedSubclasses()))
                 .map(type -> records(type).map(ControlMessage.class::cast)).toList();
-        assertThat(all).hasSize(49);
+        assertThat(all).hasSize(51);
         return Arbitraries.integers().between(0, all.size() - 1).flatMap(all::get);
     }
 
@@ -154,13 +158,17 @@ final class ControlCodecProperties {
             return texts(ControlCodec.NAME_BYTES_MAX / 4).asGeneric();
         } else if (type == UUID.class) {
             return Combinators.combine(Arbitraries.longs(), Arbitraries.longs()).as(UUID::new).asGeneric();
+        } else if (type == Kind.class) {
+            // A node lists no other kind.
+            return Arbitraries.of(Kind.HEAP, Kind.NAMED).asGeneric();
         } else if (type.isEnum()) {
             return Arbitraries.of(type.getEnumConstants());
         } else if (type.isRecord()) {
             return records(type);
         } else if (type == List.class) {
             Class<?> element = (Class<?>) ((ParameterizedType) generic).getActualTypeArguments()[0];
-            return (element == Long.class ? values(Long.class, element) : records(element)).list().ofMaxSize(20).asGeneric();
+            return (element == Long.class ? values(Long.class, element) : records(element)).list()
+                    .ofMaxSize(element == NameEntry.class ? ControlCodec.NAMES_MAX : 20).asGeneric();
         }
         throw new AssertionError("no values of " + type);
     }

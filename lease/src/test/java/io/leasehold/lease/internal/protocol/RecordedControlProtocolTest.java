@@ -2,10 +2,12 @@ package io.leasehold.lease.internal.protocol;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasehold.lease.AccessPolicy.Kind;
 import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.HeapKind;
 import io.leasehold.lease.LeaseBacking;
 import io.leasehold.lease.LeaseMode;
+import io.leasehold.lease.NameEntry;
 import io.leasehold.lease.NodeReport;
 import io.leasehold.lease.internal.protocol.ControlMessage.Acquire;
 import io.leasehold.lease.internal.protocol.ControlMessage.AcquireAll;
@@ -37,9 +39,11 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Identified;
 import io.leasehold.lease.internal.protocol.ControlMessage.Identify;
 import io.leasehold.lease.internal.protocol.ControlMessage.Keys;
 import io.leasehold.lease.internal.protocol.ControlMessage.LeaseKey;
+import io.leasehold.lease.internal.protocol.ControlMessage.ListNames;
 import io.leasehold.lease.internal.protocol.ControlMessage.MarkLive;
 import io.leasehold.lease.internal.protocol.ControlMessage.MoreKeys;
 import io.leasehold.lease.internal.protocol.ControlMessage.Named;
+import io.leasehold.lease.internal.protocol.ControlMessage.Names;
 import io.leasehold.lease.internal.protocol.ControlMessage.Notices;
 import io.leasehold.lease.internal.protocol.ControlMessage.OpenHeap;
 import io.leasehold.lease.internal.protocol.ControlMessage.OpenNamed;
@@ -199,6 +203,15 @@ final class RecordedControlProtocolTest {
         assertRecorded(new SweepBegun(1, true, List.of(new Range(2, 3))),
                 "044c8f002b0000000807060504030201010000000000000001010002000000000000000300000000000000");
         assertRecorded(new Count(1), "044c900014000000080706050403020101000000");
+    }
+
+    /// These are newer than the release.
+    @Test
+    void theMessagesOfListingKeepTheirBytes() throws MalformedMessageException {
+        assertRecorded(new ListNames(1), "044c22001800000008070605040302010100000000000000");
+        assertRecorded(new Names(List.of(), 0), "044c91001a000000080706050403020100000000000000000000");
+        assertRecorded(new Names(List.of(new NameEntry(Kind.HEAP, "a", 1), new NameEntry(Kind.NAMED, "ë", 2)), 3),
+                "044c91003300000008070605040302010200010100610100000000000000000200c3ab02000000000000000300000000000000");
     }
 
     @Test
