@@ -7,6 +7,7 @@ import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.Session;
 import io.leasehold.structures.internal.handle.Outage;
+import io.leasehold.structures.internal.lock.Patience;
 import io.leasehold.structures.internal.lock.Tenure;
 import io.leasehold.structures.internal.memory.Durations;
 import io.leasehold.structures.internal.memory.leased.SystemSources;
@@ -154,7 +155,8 @@ public final class RemoteLock implements Lock {
         while (!isCancelled.getAsBoolean()) {
             Preconditions.checkState(!isClosed, "the client of lock '%s' is closed", name);
             try {
-                return Tenure.begin(session.successor(Duration.ZERO), PREFIX + name, timeout, wallClock);
+                Session now = session.successor(Duration.ZERO);
+                return Patience.of(session).attempt(timeout, wait -> Tenure.begin(now, PREFIX + name, wait, wallClock));
             } catch (OutcomeUnknownException e) {
                 // Whatever was granted ends by itself, so the lock is not acquired.
                 outage.sitOut(NodeUnavailableException.of("no answer came: " + e.getMessage(), e), true, true);

@@ -12,13 +12,16 @@ import io.leasehold.rdma.Link;
 import io.leasehold.structures.RemoteHashMap.Scanned;
 import io.leasehold.structures.StructureInfo.Kind;
 import io.leasehold.testkit.Await;
+import io.leasehold.testsupport.Tier;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /// What a tool needs in order to show and copy structures that it does not know.
@@ -26,6 +29,10 @@ import org.junit.jupiter.params.provider.MethodSource;
 final class InventoryTest {
     private static final String SHAPES = "io.leasehold.structures.Deployment#shapes";
     private static final Duration HOUR = Duration.ofHours(1);
+
+    static Stream<Arguments> scanned() {
+        return Deployment.shapes().limit(Tier.of(1, 3));
+    }
 
     @ParameterizedTest
     @MethodSource(SHAPES)
@@ -85,7 +92,7 @@ final class InventoryTest {
     }
 
     @ParameterizedTest
-    @MethodSource(SHAPES)
+    @MethodSource("scanned")
     void aScanHasTheTimesToLiveThatABatchHasSet(int nodes, Link link) {
         try (Deployment deployment = new Deployment(nodes, link); Leasehold client = Leasehold.on(deployment.connect(Deployment.WRITER))) {
             RemoteHashMap<Integer, Integer> map = client.map("map", Codec.INT, Codec.INT).timeToLive(HOUR.multipliedBy(9)).open();
@@ -108,7 +115,7 @@ final class InventoryTest {
     }
 
     @ParameterizedTest
-    @MethodSource(SHAPES)
+    @MethodSource("scanned")
     void aScanOfAQueueHasTheClaimedElements(int nodes, Link link) throws InterruptedException {
         try (Deployment deployment = new Deployment(nodes, link); Leasehold client = Leasehold.on(deployment.connect(Deployment.WRITER))) {
             RemoteQueue<Integer> queue = client.queue("queue", Codec.INT).acknowledged(HOUR).open();

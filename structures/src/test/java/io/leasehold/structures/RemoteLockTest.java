@@ -190,10 +190,13 @@ final class RemoteLockTest {
     void aHoldOutlastsTheNodesLongestTerm_whileOthersWait(int termSeconds) throws Exception {
         Duration term = Duration.ofSeconds(termSeconds);
         String node = start(NODE.withTerms(term, NODE.sessionTerm()));
-        RemoteLock lock = acquired(connect(node));
+        Leasehold client = connect(node);
+        RemoteLock lock = acquired(client);
         long token = lock.token();
         CompletableFuture<Void> lost = lock.whenLost();
-        List<Future<Long>> waiters = Stream.generate(() -> connect(node).lock("lock")).limit(4)
+        // The waiters in the holder's session must not keep its extensions from the node.
+        List<Future<Long>> waiters = Stream.concat(Stream.generate(() -> connect(node).lock("lock")).limit(4),
+                Stream.generate(() -> RemoteLock.open(client.session(), "lock")).limit(100))
                 .map(other -> threads.submit(() -> tokenOfOneHold(other))).toList();
         assertThat(Await.holdsWithin(term.plusSeconds(6), () -> lost.isDone() || waiters.stream().anyMatch(Future::isDone))).isFalse();
         lock.unlock();
@@ -252,6 +255,7 @@ final class RemoteLockTest {
         assertThat(next.get()).isGreaterThan(token);
     }
 
+    @Tag("long")
     @Test
     void destroyingTheLockEndsTheHold() throws Exception {
         String node = start(NODE);

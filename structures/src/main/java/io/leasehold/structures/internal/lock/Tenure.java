@@ -30,7 +30,7 @@ public final class Tenure {
     private static final Duration TERM = Duration.ofSeconds(3);
     private static final Duration LIFE = Duration.ofSeconds(60);
     /// A waiter may have the free cell for so long, and looks for an interrupt as often.
-    private static final Duration WAIT = Duration.ofMillis(250);
+    static final Duration WAIT = Duration.ofMillis(250);
     private static final int CHANGES_PER_LIFE = 4;
 
     private final Cells cells;
