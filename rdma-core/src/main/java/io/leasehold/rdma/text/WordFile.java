@@ -22,6 +22,8 @@ public final class WordFile {
     private static final Pattern WORD = Pattern.compile("[" + BLANK + "]*+(?:(?:#.*)?\\z|((?:\"[^\"]*+\"|[^\"" + BLANK + "]++)++))",
             Pattern.DOTALL);
     private static final Pattern NOT_TEXT = Pattern.compile("[\\p{Cc}\\uFFFD]");
+    /// Editors put them for straight ones, and they would silently become part of two names.
+    private static final Pattern CURLY_QUOTE = Pattern.compile("[\\u201C-\\u201E]");
 
     private WordFile() {
     }
@@ -69,6 +71,9 @@ public final class WordFile {
             }
             if (NOT_TEXT.matcher(word).find()) {
                 throw new IllegalArgumentException("the line has control characters or undecodable bytes; save the file as UTF-8");
+            }
+            if (CURLY_QUOTE.matcher(word).lookingAt()) {
+                throw new IllegalArgumentException("a word begins with a curly quote; write a straight one");
             }
             words.add(word.replace("\"", ""));
         }

@@ -2,6 +2,7 @@ package io.leasehold.rdma.internal.soft;
 
 import io.leasehold.rdma.RdmaError;
 import io.leasehold.rdma.RdmaException;
+import io.leasehold.rdma.internal.Lobby;
 import io.leasehold.rdma.internal.NicClock;
 import io.leasehold.rdma.internal.tls.Handshake;
 import io.leasehold.rdma.internal.tls.TlsChannel;
@@ -12,11 +13,6 @@ import java.nio.ByteBuffer;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
 import java.time.Duration;
-import java.util.Iterator;
-import java.util.LinkedHashMap;
-import java.util.Map;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.atomic.AtomicBoolean;
 
 /// The listening socket of a device. Whatever a connection does, it costs that connection alone.
 final class TcpPort {
@@ -32,9 +28,7 @@ final class TcpPort {
     private final ServerSocketChannel server;
     private final int port;
     private final Thread thread;
-    private final Semaphore pending = new Semaphore(PENDING_MAX);
-    /// Those of them that have not said who they are, the oldest first, with what gives their place back. Guarded by itself.
-    private final Map<SocketChannel, Runnable> silent = new LinkedHashMap<>();
+    private final Lobby lobby = new Lobby(PENDING_MAX);
 
     private TcpPort(SoftDevice device, ServerSocketChannel server) throws IOException {
         this.device = device;
@@ -86,54 +80,18 @@ final class TcpPort {
     }
 
     private void admit(SocketChannel channel) {
-        if (!pending.tryAcquire() && !(dropSilent() && pending.tryAcquire())) {
+        if (!lobby.enter(channel)) {
             LOG.log(System.Logger.Level.WARNING, "dropping a connection: {0} others wait for an answer", PENDING_MAX);
             closeQuietly(channel);
             return;
         }
-        var released = new AtomicBoolean();
-        Runnable release = () -> {
-            if (released.compareAndSet(false, true)) {
-                pending.release();
-            }
-        };
-        synchronized (silent) {
-            silent.put(channel, release);
-        }
+        Runnable release = () -> lobby.leave(channel);
         try {
             device.threads().startVirtual("leasehold-nic-hello", () -> greet(channel, release));
         } catch (RuntimeException | Error e) {
-            heard(channel);
             release.run();
             closeQuietly(channel);
             throw e;
-        }
-    }
-
-    /// Makes room for a newcomer: an honest one says hello at once, so who has been silent for the longest time goes.
-    ///
-    /// @return whether there was one
-    private boolean dropSilent() {
-        SocketChannel oldest;
-        Runnable release;
-        synchronized (silent) {
-            Iterator<SocketChannel> all = silent.keySet().iterator();
-            if (!all.hasNext()) {
-                return false;
-            }
-            oldest = all.next();
-            release = silent.get(oldest);
-            all.remove();
-        }
-        closeQuietly(oldest);
-        release.run();
-        return true;
-    }
-
-    /// The connection is silent no more, or over.
-    private void heard(SocketChannel channel) {
-        synchronized (silent) {
-            silent.remove(channel);
         }
     }
 
@@ -162,7 +120,7 @@ final class TcpPort {
                 return;
             }
             connection = agree(channel, hello);
-            heard(plain);
+            lobby.heard(plain);
             if ((hello.links() & device.dialledLinks() & connection.link()) == 0) {
                 refuse(channel, RdmaError.UNREACHABLE, "the peers have no link in common, or shared memory alone on two hosts");
             } else if (hello.kind() == Hello.ATTACH) {
@@ -177,7 +135,6 @@ final class TcpPort {
         } catch (IOException | RuntimeException e) {
             LOG.log(System.Logger.Level.DEBUG, "dropping a connection that did not say hello: {0}", e.toString());
         } finally {
-            heard(plain);
             if (!handedOver) {
                 release.run();
                 closeQuietly(connection);

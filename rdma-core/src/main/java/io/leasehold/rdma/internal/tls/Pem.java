@@ -44,7 +44,7 @@ public final class Pem {
     private static byte[] content(Path file, MatchResult block) {
         try {
             if (block.group().endsWith("-----END " + block.group(1) + "-----")) {
-                return Base64.getDecoder().decode(block.group(2).replaceAll("\\s", ""));
+                return Base64.getDecoder().decode(block.group(2).replaceAll("[\\s\\h]", ""));
             }
         } catch (IllegalArgumentException _) {
             // Its message would quote a part of a key.
@@ -75,6 +75,9 @@ public final class Pem {
         MatchResult block = blocks(file, "a private key in PEM form", "PRIVATE KEY").getFirst();
         if (block.group(1).startsWith("ENCRYPTED") || block.group(2).strip().startsWith("Proc")) {
             throw new IllegalArgumentException(file + " has an encrypted key; decrypt it with `openssl pkey`, and protect the file");
+        }
+        if (!block.group(1).matches("(RSA |EC )?PRIVATE KEY")) {
+            throw new IllegalArgumentException(file + " has a block " + block.group(1) + "; give an RSA, EC or EdDSA key in PKCS #8");
         }
         byte[] content = content(file, block);
         byte[] pkcs8 = block.group(1).equals("PRIVATE KEY") ? content

@@ -7,6 +7,7 @@ import io.leasehold.rdma.QueuePairAddress;
 import io.leasehold.rdma.RdmaError;
 import io.leasehold.rdma.RdmaException;
 import io.leasehold.rdma.Tls;
+import io.leasehold.rdma.internal.Lobby;
 import io.leasehold.rdma.internal.NicClock;
 import io.leasehold.rdma.internal.tls.Handshake;
 import java.io.DataInputStream;
@@ -16,7 +17,6 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.time.Duration;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicReference;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLHandshakeException;
@@ -47,7 +47,7 @@ final class Connections {
     private final Doorway doorway;
     private final int wantedPort;
     private final AtomicReference<@Nullable ActiveListener> listener = new AtomicReference<>();
-    private final Semaphore pending = new Semaphore(PENDING_MAX);
+    private final Lobby lobby = new Lobby(PENDING_MAX);
     private @Nullable ServerSocket server;
     private boolean closed;
 
@@ -120,10 +120,9 @@ final class Connections {
     }
 
     private void admit(Socket socket) {
-        boolean admitted = pending.tryAcquire();
         boolean served = false;
         try {
-            if (admitted) {
+            if (lobby.enter(socket)) {
                 device.threads().startVirtual("leasehold-verbs-exchange", () -> serve(socket));
                 served = true;
             } else {
@@ -132,9 +131,7 @@ final class Connections {
         } finally {
             if (!served) {
                 close(socket);
-                if (admitted) {
-                    pending.release();
-                }
+                lobby.leave(socket);
             }
         }
     }
@@ -146,6 +143,7 @@ final class Connections {
             long deadline = NicClock.deadline(OPENING);
             Exchange exchange = doorway.accept(socket, deadline);
             Exchange.Frame frame = exchange.receive(deadline);
+            lobby.heard(socket);
             long wanted = frame.body().readLong();
             if (wanted != 0 && wanted != deviceId) {
                 exchange.send(Exchange.REJECT, "the device that listened here before is gone; look its address up again");
@@ -160,7 +158,7 @@ final class Connections {
         } catch (IOException e) {
             device.dropped(socket, e);
         } finally {
-            pending.release();
+            lobby.leave(socket);
             if (!kept) {
                 close(socket);
             }

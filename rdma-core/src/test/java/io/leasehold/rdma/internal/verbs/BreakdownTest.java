@@ -435,12 +435,14 @@ final class BreakdownTest {
                 strangers.add(new Socket(address.host(), address.port()));
             }
             try (var last = new Socket(address.host(), address.port())) {
-                last.setSoTimeout(60_000);
-                assertThat(last.getInputStream().read()).as("the end of the stream").isEqualTo(-1);
-                // An older connection is still open, so the limit closed this one, and not the timeout of the handshake.
                 Socket oldest = strangers.getFirst();
-                oldest.setSoTimeout(1);
-                assertThatExceptionOfType(SocketTimeoutException.class).isThrownBy(() -> oldest.getInputStream().read());
+                oldest.setSoTimeout(60_000);
+                assertThat(oldest.getInputStream().read()).as("the end of the stream").isEqualTo(-1);
+                // The next oldest is still open, so the limit closed this one, and not the timeout of the handshake.
+                for (Socket open : List.of(strangers.get(1), last)) {
+                    open.setSoTimeout(1);
+                    assertThatExceptionOfType(SocketTimeoutException.class).isThrownBy(() -> open.getInputStream().read());
+                }
             }
         } finally {
             for (Socket stranger : strangers) {
