@@ -4,6 +4,7 @@ import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.text.ByteSize;
 import io.leasehold.rdma.text.HostPort;
+import io.leasehold.rdma.text.TimeSpan;
 import java.nio.file.Path;
 import java.util.EnumMap;
 import java.util.HashSet;
@@ -32,6 +33,8 @@ record NodeArguments(@Nullable Path conf, long memoryBytes, DeviceOptions device
     static final String USAGE = NodeFlag.usage();
 
     private static final int MEBIBYTES_MAX = 1 << 18;
+    private static final int PORT_MAX = 65_535;
+    private static final int NODE_MAX = 1023;
 
     /// Reads a command line.
     ///
@@ -49,7 +52,7 @@ record NodeArguments(@Nullable Path conf, long memoryBytes, DeviceOptions device
         List<String> members = List.of();
         Set<String> given = new HashSet<>();
         Map<NodeFlag, String> others = new EnumMap<>(NodeFlag.class);
-        Iterator<String> rest = NodeFlag.expand(arguments).iterator();
+        Iterator<String> rest = NodeFlag.expand(arguments, NodeArguments::checkAlone).iterator();
         while (rest.hasNext()) {
             String option = rest.next();
             given.add(option);
@@ -58,9 +61,9 @@ record NodeArguments(@Nullable Path conf, long memoryBytes, DeviceOptions device
                 case "--memory" -> memoryBytes = (long) ByteSize.parseMebibytes(option, value(option, rest), 1, 1, MEBIBYTES_MAX) << 20;
                 case "--device" -> device = device(option, value(option, rest));
                 case "--host" -> address = HostPort.parse(value(option, rest));
-                case "--port" -> port = number(option, value(option, rest), 65_535);
+                case "--port" -> port = number(option, value(option, rest), PORT_MAX);
                 case "--cluster" -> cluster = value(option, rest);
-                case "--node" -> node = number(option, value(option, rest), 1023);
+                case "--node" -> node = number(option, value(option, rest), NODE_MAX);
                 case "--data" -> data = Path.of(value(option, rest));
                 case "--members" -> members = members(value(option, rest));
                 case "--until-stdin-closes" -> untilStdinCloses = true;
@@ -79,6 +82,22 @@ record NodeArguments(@Nullable Path conf, long memoryBytes, DeviceOptions device
         NodeOptions _ = setup.limited(NodeOptions.ofMemory(memoryBytes));
         return new NodeArguments(conf, memoryBytes, device.withAddress(address.host(), address.port().orElse(0)), cluster, node,
                 untilStdinCloses, data, members, Set.copyOf(given), setup).amongMembers();
+    }
+
+    /// Checks the form of a value, which does not depend on other options.
+    private static void checkAlone(NodeFlag flag, String value) {
+        Object _ = switch (flag) {
+            case MEMORY -> ByteSize.parseMebibytes(flag.option(), value, 1, 1, MEBIBYTES_MAX);
+            case DEVICE -> device(flag.option(), value);
+            case HOST, ADVERTISE -> HostPort.parse(value);
+            case PORT -> number(flag.option(), value, PORT_MAX);
+            case NODE -> number(flag.option(), value, NODE_MAX);
+            case MEMBERS -> members(value);
+            case MAX_SESSIONS, MAX_LEASES, MAX_LEASES_PER_SESSION -> NodeSetup.count(value);
+            case MAX_TERM, SESSION_TERM -> TimeSpan.parse(value);
+            case HTTP -> new NodeSetup(Map.of(flag, value)).http();
+            case SETTINGS, CONF, CLUSTER, DATA, TLS_CERT, TLS_KEY, TLS_CA, TOKENS, POLICY, UNTIL_STDIN_CLOSES -> value;
+        };
     }
 
     private static List<String> members(String list) {

@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -68,7 +69,9 @@ enum NodeFlag {
     }
 
     /// The command line in the form `--option value`, after the options of its settings file.
-    static List<String> expand(List<String> arguments) {
+    ///
+    /// @param check is given each option of the file with its value, so that its complaint gets the number of the line
+    static List<String> expand(List<String> arguments, BiConsumer<NodeFlag, String> check) {
         List<String> fromFile = new ArrayList<>();
         List<String> given = new ArrayList<>();
         for (String argument : arguments) {
@@ -79,14 +82,14 @@ enum NodeFlag {
         for (int i = 0; i + 1 < given.size(); i++) {
             if (given.get(i).equals(SETTINGS.option())) {
                 Path file = Path.of(given.get(i + 1));
-                WordFile.read(file, "lines such as `memory 2g`", words -> fromFile.addAll(setting(file, words)));
+                WordFile.read(file, "lines such as `memory 2g`", words -> fromFile.addAll(setting(file, words, check)));
             }
         }
         return Stream.concat(fromFile.stream(), given.stream()).toList();
     }
 
     /// A line is `name value`, `name=value` or `name = value`. A relative path starts at the file's directory.
-    private static List<String> setting(Path file, List<String> words) {
+    private static List<String> setting(Path file, List<String> words, BiConsumer<NodeFlag, String> check) {
         String line = String.join(" ", words).replaceFirst("^--", "");
         String name = line.replaceFirst("[ =].*", "");
         String value = line.substring(name.length()).replaceFirst("^ ?=? ?", "");
@@ -96,6 +99,7 @@ enum NodeFlag {
         if (value.isEmpty() != flag.label.isEmpty()) {
             throw new IllegalArgumentException(name + (value.isEmpty() ? " needs a value" : " takes no value"));
         }
+        check.accept(flag, value);
         boolean isPath = flag.label.equals("FILE") || flag.label.equals("DIR");
         return value.isEmpty() ? List.of(flag.option()) : List.of(flag.option(), isPath ? file.resolveSibling(value).toString() : value);
     }

@@ -29,7 +29,7 @@ record NodeSetup(Map<NodeFlag, String> values) {
         }
     }
 
-    private static int count(String text) {
+    static int count(String text) {
         Preconditions.checkArgument(text.matches("\\d{1,9}"), "%s is no number", text);
         return Integer.parseInt(text);
     }
