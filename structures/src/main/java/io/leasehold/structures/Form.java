@@ -156,7 +156,7 @@ record Form(String shape, BiConsumer<@Nullable Object, CodecOutput> writer, Func
 
     @SuppressWarnings("unchecked") // The caller knows which type the form has.
     <T> Codec<T> toCodec(String name) {
-        return Codec.of(name, writer::accept, in -> {
+        return Codec.of(name, writer, in -> {
             try {
                 Object value = Objects.requireNonNull(reader.apply(in));
                 Preconditions.checkArgument(in.remaining() == 0, "%s bytes follow the value", in.remaining());

@@ -167,6 +167,7 @@ public final class RemoteLock implements Lock {
         return Optional.empty();
     }
 
+    @SuppressWarnings("ReachabilityFenceUsage") // The waiting action is what keeps the handle reachable.
     private void adopt(Tenure begun) {
         tenure = begun;
         // The client refers to its handles weakly, and must find this one again while it is held.

@@ -45,6 +45,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /// The codecs of records, lists, sets and maps. Their names and bytes are a stored format; each line of the file has those of one sample.
+@SuppressWarnings({"SameNameButDifferent", "NullOptional"}) // Versions of a type share its name, and any component may be null.
 final class DerivedCodecsTest {
     private static final ZoneId PARIS = ZoneId.of("Europe/Paris");
     private static final ZoneOffset PLUS_ONE = ZoneOffset.ofHours(1);

@@ -46,6 +46,8 @@ public interface QueueStore<E> {
         return cursor(false);
     }
 
+    /// Walks over the elements in their order.
+    ///
     /// @param withClaimed whether it also meets the elements that consumers have received and not acknowledged
     Cursor<E> cursor(boolean withClaimed);
 
