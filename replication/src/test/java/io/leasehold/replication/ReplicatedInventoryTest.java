@@ -67,7 +67,7 @@ final class ReplicatedInventoryTest {
             Delivery<Integer> delivery = queue.receive(HOUR);
             if (i % 3 != 1) {
                 assertThat(delivery.acknowledge()).isTrue();
-                left.remove(delivery.value());
+                left.removeIf(delivery.value()::equals);
             }
         }
         assertThat(queue).hasSize(591);
