@@ -2,6 +2,7 @@ package io.leasehold.tools;
 
 import com.google.common.base.Preconditions;
 import io.leasehold.lease.NoSuchNameException;
+import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.StructureInfo;
 import java.io.IOException;
@@ -61,12 +62,23 @@ final class Client {
         }
     }
 
+    /// As [#print], after a change, so that a script does not take a lost output for a command that did nothing.
+    void printAfterChange(Map<String, ?> fields, int shown) {
+        try {
+            print(fields, shown);
+        } catch (UncheckedIOException e) {
+            throw OutcomeUnknownException.of("the command has run, but " + e.getMessage(), e);
+        }
+    }
+
+    /// Prints a line.
+    ///
     /// @throws UncheckedIOException if nobody reads any more, so that a scan into a closed pipe ends
     void println(String line) {
         PrintWriter out = spec.commandLine().getOut();
         out.println(line);
         if (out.checkError()) {
-            throw new UncheckedIOException(new IOException("the standard output is closed or full"));
+            throw new UncheckedIOException("the standard output is closed or full", new IOException());
         }
     }
 

@@ -85,7 +85,8 @@ final class DumpCommands {
 
     private static ExitStatus finish(Client io, Progress progress) {
         io.note(progress.summary());
-        io.print(ImmutableMap.of("structures", progress.structures(), "items", progress.items(), "expired", progress.expired()), 0);
+        io.printAfterChange(ImmutableMap.of("structures", progress.structures(), "items", progress.items(),
+                "expired", progress.expired()), 0);
         return ExitStatus.OK;
     }
 }

@@ -82,7 +82,7 @@ final class EntryCommands {
             byte[] valueBytes = values.parse(value);
             MapBuilder<byte[], byte[]> map = client.map(name, keys.raw(), values.raw()).timeToLive(ttl);
             (replicas == 0 ? map : map.replicas(replicas)).open().set(keyBytes, valueBytes);
-            io.print(Map.of("stored", true), 0);
+            io.printAfterChange(Map.of("stored", true), 0);
             return ExitStatus.OK;
         });
     }
@@ -94,7 +94,7 @@ final class EntryCommands {
         return io.run(client -> {
             OpenMap open = OpenMap.of(client, Client.require(client, name));
             boolean wasPresent = open.map.delete(open.keys.parse(key));
-            io.print(Map.of("removed", wasPresent), 0);
+            io.printAfterChange(Map.of("removed", wasPresent), 0);
             if (!wasPresent) {
                 io.note("map '" + name + "' has no key '" + key + "'");
             }
@@ -136,7 +136,7 @@ final class EntryCommands {
             QueueBuilder<byte[]> builder = client.queue(name, elements.raw());
             RemoteQueue<byte[]> queue = (replicas == 0 ? builder : builder.replicas(replicas)).open();
             boolean isStored = wait.isZero() ? queue.offer(element) : queue.offer(element, wait.toMillis(), TimeUnit.MILLISECONDS);
-            io.print(Map.of("stored", isStored), 0);
+            io.printAfterChange(Map.of("stored", isStored), 0);
             if (!isStored) {
                 io.note("queue '" + name + "' is full");
             }
@@ -157,7 +157,7 @@ final class EntryCommands {
                 io.note("queue '" + name + "' is empty");
                 return ExitStatus.ABSENT;
             }
-            io.print(Map.of("value", elements.show(element)), 1);
+            io.printAfterChange(Map.of("value", elements.show(element)), 1);
             return ExitStatus.OK;
         });
     }

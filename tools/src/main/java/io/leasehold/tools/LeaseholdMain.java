@@ -86,9 +86,9 @@ public final class LeaseholdMain implements Callable<Integer> {
             }
         }
         Stream.of(StatusCommand.class, TopCommand.class, StatCommand.class, MembersCommand.class).forEach(line::addSubcommand);
-        line.addSubcommand("completion", new AutoComplete.GenerateCompletion()).addSubcommand(new CommandLine.HelpCommand());
-        line.getSubcommands().get("completion").getCommandSpec().usageMessage()
-                .description("Prints the completion for bash and zsh: source <(leasehold completion)");
+        CommandSpec completion = CommandSpec.forAnnotatedObject(new AutoComplete.GenerateCompletion()).name("completion");
+        completion.usageMessage().description("Prints the completion for bash and zsh: source <(leasehold completion)");
+        line.addSubcommand(completion).addSubcommand(new CommandLine.HelpCommand());
         line.getCommandSpec().usageMessage().exitCodeListHeading("Exit status:%n").exitCodeList(ExitStatus.meanings());
         setVersion(line, "leasehold " + version());
         // A value may begin with @.

@@ -83,7 +83,7 @@ final class NameCommands {
     static int destroy(@Mixin Client io, @Parameters(paramLabel = "NAME") String name) throws IOException, InterruptedException {
         return io.run(client -> {
             client.destroy(Client.require(client, name));
-            io.print(Map.of("destroyed", true), 0);
+            io.printAfterChange(Map.of("destroyed", true), 0);
             return ExitStatus.OK;
         });
     }

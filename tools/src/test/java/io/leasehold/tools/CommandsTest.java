@@ -10,6 +10,8 @@ import io.leasehold.structures.Codec;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.QueueOptions;
 import io.leasehold.testsupport.Ports;
+import java.io.PrintWriter;
+import java.io.Writer;
 import java.util.List;
 import java.util.UUID;
 import java.util.stream.Stream;
@@ -102,6 +104,15 @@ final class CommandsTest {
         shell.fails(3, "no structure 'new'", "info", "new");
         shell.fails(4, "put: ", "put", "--principal", "reader", "m", "k", "w");
         assertThat(shell.ok("get", "--principal", "reader", "m", "k")).isEqualTo("v");
+    }
+
+    @Test
+    void aLostOutputIsAFailure_thatTellsWhetherSomethingChanged() {
+        client.queue("q", Codec.INT).open().add(1);
+        PrintWriter closed = new PrintWriter(Writer.nullWriter());
+        closed.close();
+        assertThat(Stream.of("scan", "pop").map(command -> LeaseholdMain.commandLine().setOut(closed).setErr(closed)
+                .execute(command, "--timeout", "30", "--node", node.address().toString(), "q"))).containsExactly(1, 6);
     }
 
     @Test

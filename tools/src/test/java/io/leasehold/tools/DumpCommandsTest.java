@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
-import com.google.common.io.Resources;
 import io.leasehold.lease.Lease;
 import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NamedMemory;
@@ -12,6 +11,7 @@ import io.leasehold.lease.NodeOptions;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.QueueOptions;
+import io.leasehold.testsupport.Ports;
 import io.leasehold.tools.dump.DumpReader;
 import io.leasehold.tools.dump.DumpWriter;
 import io.leasehold.tools.dump.Item;
@@ -27,6 +27,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
@@ -56,7 +57,9 @@ final class DumpCommandsTest {
 
     /// Has the map `m`, the queue `q`, the counter `c` and the memory `p`. Later releases must read it too.
     private static byte[] recorded() throws IOException {
-        return Resources.toByteArray(Resources.getResource(DumpCommandsTest.class, "format-1.dump"));
+        try (InputStream in = DumpCommandsTest.class.getResourceAsStream("format-1.dump")) {
+            return in.readAllBytes();
+        }
     }
 
     private static String textAt(Leasehold at, String name, long offset, int length) {
@@ -137,6 +140,7 @@ final class DumpCommandsTest {
         assertThat(shell.ok("scan", "m")).isEqualTo("old\tvalue");
     }
 
+    @Tag("long")
     @Test
     void nothingIsReplacedUnasked() throws IOException {
         Path file = Files.write(directory.resolve("recorded"), recorded());
@@ -153,6 +157,7 @@ final class DumpCommandsTest {
         assertThat(directory.toFile().list()).containsExactly("recorded");
     }
 
+    @Tag("long")
     @Test
     void aRestoreThatStopsHalfwaySaysSo() throws IOException {
         client.counter("first").open().set(1);
@@ -160,6 +165,61 @@ final class DumpCommandsTest {
         shell.ok("dump", directory.resolve("large"));
         try (MemoryNode small = MemoryNode.start(NodeOptions.ofMemory(16 << 20))) {
             new Shell(small.address()).fails(6, "stopped at the memory 'second'", "restore", directory.resolve("large"));
+        }
+    }
+
+    @Tag("long")
+    @Test
+    void aQueueThatWasFullBesideItsClaimsLosesNothing() throws Exception {
+        var queue = client.queue("q", Codec.INT).options(QueueOptions.bounded(2).acknowledged(HOUR)).open();
+        queue.addAll(List.of(1, 2));
+        assertThat(queue.receive(TERM).value()).isEqualTo(1);
+        queue.add(3);
+        Path file = directory.resolve("full");
+        shell.ok("dump", file);
+        try (Leasehold other = Leasehold.builder().embedded(NodeOptions.ofMemory(16 << 20)).connect()) {
+            List<Integer> taken = new ArrayList<>();
+            Progress consuming = new Progress(_ -> taken.add(other.queue("q", Codec.INT).open().remove()), () -> 0);
+            new Restorer(other, InstantSource.system(), consuming, Optional.empty(), false).read(file);
+            assertThat(taken).containsExactly(1);
+            assertThat(List.copyOf(other.queue("q", Codec.INT).open())).containsExactly(2, 3);
+        }
+    }
+
+    @Tag("long")
+    @Test
+    void replicatedStructuresComeBackReplicatedOrVolatile() throws Exception {
+        Path file = directory.resolve("replicated");
+        try (Shell.Node durable = Shell.Node.start("--port", Ports.unused(), "--data", directory.resolve("data"));
+                Leasehold owner = Leasehold.connect(durable.address())) {
+            Shell source = new Shell(durable.address());
+            var queue = owner.queue("claims", Codec.INT).options(QueueOptions.unbounded().acknowledged(HOUR).withTimeout(TERM))
+                    .replicas(1).open();
+            queue.addAll(List.of(1, 2));
+            assertThat(queue.receive(TERM).value()).isEqualTo(1);
+            source.ok("restore", "--replicas", 1, Files.write(directory.resolve("recorded"), recorded()));
+            source.ok("dump", file);
+            source.ok("restore", "--replace", file);
+            assertThat(owner.list()).hasSize(5).allMatch(info -> info.replicas() == 1);
+            shell.ok("restore", "--replicas", 0, file);
+            for (Shell each : List.of(source, shell)) {
+                assertThat(each.ok("scan", "claims")).isEqualTo("1\n2");
+                assertThat(each.ok("get", "c") + each.ok("get", "m", "b")).isEqualTo("-72");
+            }
+            assertThat(textAt(client, "p", 0, 8)).isEqualTo("12345678");
+        }
+    }
+
+    @Tag("long")
+    @Test
+    void aClusterOfVolatileNodesIsRestoredAndDumped() throws IOException {
+        Path file = directory.resolve("cluster");
+        try (MemoryNode second = MemoryNode.start(NodeOptions.ofMemory(64 << 20).withNode(1))) {
+            Shell cluster = new Shell(node.address() + "," + second.address());
+            cluster.ok("restore", Files.write(directory.resolve("recorded"), recorded()));
+            assertThat(cluster.ok("dump", "--json", file)).isEqualTo("{\"structures\":4,\"items\":6,\"expired\":0}");
+            cluster.ok("restore", "--replace", file);
+            assertThat(cluster.ok("get", "c") + cluster.ok("scan", "q")).isEqualTo("-7x\ny");
         }
     }
 

@@ -128,7 +128,7 @@ final class NodeCommandTest {
     @Test
     void aNodeWithoutItsClusterIsNotHealthy() throws Exception {
         String members = "127.0.0.1:%d,127.0.0.1:%d,127.0.0.1:%d".formatted(Ports.unused(), Ports.unused(), Ports.unused());
-        try (Shell.Node node = Shell.Node.start("--http", 0, "--members", members, "--data", directory)) {
+        try (Shell.Node node = Shell.Node.start("--http", 0, "--node", 0, "--members", members, "--data", directory)) {
             assertThat(get(node, "/health")).startsWith("HTTP/1.1 503").contains("has not joined");
             assertThat(get(node, "/metrics")).startsWith("HTTP/1.1 200");
         }

@@ -46,6 +46,8 @@ public final class DumpWriter {
         out.writeShort(VERSION);
     }
 
+    /// Appends an item.
+    ///
     /// @throws UncheckedIOException if it cannot
     public void write(Item item) {
         try {
