@@ -1,5 +1,6 @@
 package io.leasehold.lease;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
@@ -28,6 +29,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.logging.Handler;
@@ -195,7 +197,7 @@ final class AuthenticationTest {
     @ParameterizedTest
     @EnumSource(names = {"TCP", "SHARED_MEMORY"})
     void nobodyJoinsTheSessionOfAnotherPrincipal(Link link) {
-        UUID id = new UUID(1, link.ordinal());
+        UUID id = UUID.nameUUIDFromBytes(link.name().getBytes(UTF_8));
         byte[] calls = new ConnectionHello(Role.CALL, 0, id).encode();
         try (RawClient owner = new RawClient(node.address(), link, id, alice);
                 RawClient other = new RawClient(node.address(), link, id, bob)) {
@@ -216,24 +218,24 @@ final class AuthenticationTest {
 
     @Test
     void noSecretIsInALogAnExceptionOrAText() {
-        StringBuffer seen = new StringBuffer();
+        List<String> seen = new CopyOnWriteArrayList<>();
         Logger root = Logger.getLogger("io.leasehold");
         Level before = root.getLevel();
         Handler handler = new StreamHandler() {
             @Override
             public synchronized void publish(LogRecord record) {
-                seen.append(new SimpleFormatter().format(record));
+                seen.add(new SimpleFormatter().format(record));
             }
         };
         root.setLevel(Level.ALL);
         root.addHandler(handler);
         try (Session session = Session.connect(node.address(), over(Link.TCP), alice)) {
-            seen.append(List.of(session, alice, server, trusting().token(TOKEN), NodeSettings.builder().tls(server).build()));
+            seen.add(List.of(session, alice, server, trusting().token(TOKEN), NodeSettings.builder().tls(server).build()).toString());
             for (String wrong : List.of(TOKEN + "x", TOKEN.repeat(100))) {
-                seen.append(Throwables.getStackTraceAsString(
+                seen.add(Throwables.getStackTraceAsString(
                         catchThrowable(() -> Session.connect(node.address(), over(Link.TCP), alice.withToken(wrong)))));
             }
-            Await.until(TERM, "the refusal is logged", () -> seen.indexOf("refused a connection") >= 0);
+            Await.until(TERM, "the refusal is logged", () -> seen.toString().contains("refused a connection"));
         } finally {
             root.removeHandler(handler);
             root.setLevel(before);

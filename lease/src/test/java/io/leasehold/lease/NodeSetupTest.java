@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -81,6 +82,7 @@ final class NodeSetupTest {
     }
 
     @Test
+    @Tag("long")
     void aNodeWorksAtLimitsAboveTheUsual() {
         assertThat(run("--max-sessions 5000 --max-leases 300000 --max-leases-per-session 20000", node -> {
             try (Session session = Session.connect(node.address(), SessionOptions.defaults())) {
