@@ -69,8 +69,9 @@ record Guard(AccessPolicy policy, String applier, boolean authenticates) impleme
     /// Asks the policy about a request, before it is proposed. A policy that throws has refused.
     void check(String principal, Target target, boolean writes) {
         Set<AccessRight> rights = writes ? Set.of(AccessRight.READ, AccessRight.WRITE) : READ;
-        require(principal, writes ? "change" : "read", target, () -> authenticates && target.equals(RAFT) ? principal.equals(NODE_PRINCIPAL)
-                : policy.allows(principal, target, rights));
+        boolean isForNodes = authenticates && target.equals(RAFT);
+        require(principal, writes ? "change" : "read", target,
+                () -> isForNodes ? principal.equals(NODE_PRINCIPAL) : policy.allows(principal, target, rights));
     }
 
     private static void require(String principal, String verb, Target target, BooleanSupplier isAllowed) {

@@ -87,7 +87,7 @@ final class Provider implements CallProvider {
         }
         if (all != null && request.body() instanceof Request.Raft raft) {
             guard.check(call.principal(), Guard.RAFT, true);
-            return CompletableFuture.supplyAsync(() -> receive(all, request.group(), raft), raftThreads).thenCompose(reply -> reply)
+            return CompletableFuture.completedFuture(raft).thenComposeAsync(message -> receive(all, request.group(), message), raftThreads)
                     .handle((reply, failure) -> new Response(0, failure == null ? new Answer.Data(reply)
                             : new Answer.Invalid(Throwables.getRootCause(failure).toString())));
         }

@@ -10,6 +10,7 @@ import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.NodeSettings;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
+import io.leasehold.rdma.Link;
 import io.leasehold.rdma.Tls;
 import io.leasehold.rdma.text.HostPort;
 import io.leasehold.replication.disk.DataDirectory;
@@ -107,6 +108,8 @@ public final class ReplicationNode implements DurableNode {
                 || (tls.acceptsCertificates() && tls.commonName().equals(Optional.of(AccessPolicy.NODE_PRINCIPAL))),
                 "members authenticate to each other by their certificates: give each one with the CN %s, and its CA by --tls-ca",
                 AccessPolicy.NODE_PRINCIPAL);
+        Preconditions.checkArgument(!tls.isEnabled() || options.device().links().contains(Link.LOCAL),
+                "a durable node with TLS needs the local link, by which it reaches its own replicas");
         DataDirectory data = DataDirectory.open(directory, options.node(), random);
         ReplicationNode started;
         try {

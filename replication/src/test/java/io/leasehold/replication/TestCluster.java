@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.lease.DurableNode;
 import io.leasehold.lease.NodeOptions;
+import io.leasehold.lease.NodeSettings;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.Members;
@@ -17,6 +18,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -26,6 +28,7 @@ public final class TestCluster implements AutoCloseable {
 
     private final Path root;
     private final NodeOptions options;
+    private final IntFunction<NodeSettings> settings;
     private final List<String> addresses = new ArrayList<>();
     private final Map<Integer, DurableNode> nodes = new ConcurrentHashMap<>();
     private final List<Leasehold> clients = new ArrayList<>();
@@ -36,6 +39,11 @@ public final class TestCluster implements AutoCloseable {
     }
 
     public TestCluster(Path root, int count, NodeOptions options) {
+        this(root, count, options, _ -> NodeSettings.DEFAULTS);
+    }
+
+    TestCluster(Path root, int count, NodeOptions options, IntFunction<NodeSettings> settings) {
+        this.settings = settings;
         this.root = root;
         this.options = options;
         IntStream.range(0, count).forEach(_ -> reserve());
@@ -62,7 +70,7 @@ public final class TestCluster implements AutoCloseable {
     }
 
     public DurableNode start(int node) {
-        DurableNode started = DurableNode.start(options(node), directory(node), addresses);
+        DurableNode started = DurableNode.start(options(node), settings.apply(node), directory(node), addresses);
         nodes.put(node, started);
         return started;
     }
