@@ -7,8 +7,8 @@ import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.Session;
 import io.leasehold.structures.internal.handle.Outage;
-import io.leasehold.structures.internal.lock.Patience;
 import io.leasehold.structures.internal.lock.Tenure;
+import io.leasehold.structures.internal.lock.WaitLimit;
 import io.leasehold.structures.internal.memory.Durations;
 import io.leasehold.structures.internal.memory.leased.SystemSources;
 import java.lang.ref.Reference;
@@ -156,7 +156,7 @@ public final class RemoteLock implements Lock {
             Preconditions.checkState(!isClosed, "the client of lock '%s' is closed", name);
             try {
                 Session now = session.successor(Duration.ZERO);
-                return Patience.of(session).attempt(timeout, wait -> Tenure.begin(now, PREFIX + name, wait, wallClock));
+                return WaitLimit.of(session).attempt(timeout, wait -> Tenure.begin(now, PREFIX + name, wait, wallClock));
             } catch (OutcomeUnknownException e) {
                 // Whatever was granted ends by itself, so the lock is not acquired.
                 outage.sitOut(NodeUnavailableException.of("no answer came: " + e.getMessage(), e), true, true);

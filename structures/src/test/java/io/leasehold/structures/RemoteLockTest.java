@@ -255,6 +255,19 @@ final class RemoteLockTest {
         assertThat(next.get()).isGreaterThan(token);
     }
 
+    /// Node 0 forgets all names of a cluster when it restarts, and another client then creates the lock anew.
+    @Test
+    void theEndOfAClustersFirstNodeEndsEachHold() throws Exception {
+        MemoryNode first = own(MemoryNode.start(NODE));
+        Leasehold client = connect("127.0.0.1:" + first.address().port() + "," + start(NODE.withNode(1)));
+        List<RemoteLock> locks = IntStream.range(0, 8).mapToObj(number -> client.lock("lock" + number)).toList();
+        locks.forEach(RemoteLock::lock);
+        first.close();
+        for (RemoteLock lock : locks) {
+            assertLost(lock);
+        }
+    }
+
     @Tag("long")
     @Test
     void destroyingTheLockEndsTheHold() throws Exception {

@@ -8,6 +8,7 @@ import io.leasehold.lease.LeaseExpiredException;
 import io.leasehold.lease.LeaseRequest;
 import io.leasehold.lease.NamedMemory;
 import io.leasehold.lease.NoSuchNameException;
+import io.leasehold.lease.Placement;
 import io.leasehold.lease.Session;
 import java.time.Duration;
 import java.time.Instant;
@@ -60,7 +61,8 @@ public final class Tenure {
 
     /// Tries to acquire the lock in the named memory `name`, for up to `timeout` and a short time at most.
     public static Optional<Tenure> begin(Session session, String name, Duration timeout, InstantSource wallClock) {
-        NamedMemory memory = session.openOrCreate(name, BYTES);
+        // A cluster keeps its names on node 0. A holder on another node would not notice that a restart has given the name away.
+        NamedMemory memory = session.openOrCreate(name, BYTES, session.isOfCluster() ? Placement.on(0) : Placement.anywhere());
         Session part = session.isOfCluster() ? session.on(memory.address().node()) : session;
         Cells cells = new Cells(part, memory, Comparators.min(LIFE, part.maxTerm()));
         Duration wait = Comparators.min(timeout, Comparators.min(WAIT, cells.period().dividedBy(2)));

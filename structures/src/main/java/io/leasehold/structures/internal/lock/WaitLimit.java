@@ -14,17 +14,17 @@ import java.util.function.Function;
 ///
 /// A session has only 24 places for requests that the node may hold back. If waiters took them all, the holders and all structures of that
 /// session would queue behind them for each lease.
-public final class Patience {
+public final class WaitLimit {
     private static final int WAITERS_MAX = 8;
-    private static final ConcurrentMap<Session, Patience> OF_SESSION = new MapMaker().weakKeys().makeMap();
+    private static final ConcurrentMap<Session, WaitLimit> OF_SESSION = new MapMaker().weakKeys().makeMap();
 
     private final Semaphore places = new Semaphore(WAITERS_MAX, true);
 
-    private Patience() {
+    private WaitLimit() {
     }
 
-    public static Patience of(Session session) {
-        return OF_SESSION.computeIfAbsent(session, _ -> new Patience());
+    public static WaitLimit of(Session session) {
+        return OF_SESSION.computeIfAbsent(session, _ -> new WaitLimit());
     }
 
     /// Tries to begin a hold, for up to `timeout` and a short time at most.
