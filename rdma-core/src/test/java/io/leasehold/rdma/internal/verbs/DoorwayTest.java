@@ -34,7 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(60)
 final class DoorwayTest {
     private static final String TOKEN = "secret-0123456789";
-    private static final Duration PATIENCE = Duration.ofSeconds(8);
+    private static final Duration TIMEOUT = Duration.ofSeconds(8);
     private static Tls client;
     private static Tls server;
 
@@ -62,7 +62,7 @@ final class DoorwayTest {
 
     private QueuePair connect(Tls tls) {
         QueuePair queuePair = queuePairOf(open(tls));
-        queuePair.connect(address, new byte[] {1}, PATIENCE);
+        queuePair.connect(address, new byte[] {1}, TIMEOUT);
         return queuePair;
     }
 
@@ -87,7 +87,7 @@ final class DoorwayTest {
         connect(server);
         assertThat(admitted).containsExactly("alice", "");
         devices.getFirst().close();
-        for (long end = System.nanoTime() + PATIENCE.toNanos(); queuePair.state() != QueuePairState.ERR; Thread.onSpinWait()) {
+        for (long end = System.nanoTime() + TIMEOUT.toNanos(); queuePair.state() != QueuePairState.ERR; Thread.onSpinWait()) {
             assertThat(end - System.nanoTime()).as("time left for the queue pair to fail").isPositive();
         }
     }
@@ -116,7 +116,7 @@ final class DoorwayTest {
                 silent.add(new Socket(address.host(), address.port()));
             }
             connect(client);
-            silent.getFirst().setSoTimeout((int) PATIENCE.toMillis());
+            silent.getFirst().setSoTimeout((int) TIMEOUT.toMillis());
             assertThat(silent.getFirst().getInputStream().read()).as("the oldest has gone").isEqualTo(-1);
         } finally {
             for (Socket socket : silent) {
