@@ -43,8 +43,8 @@ import org.jspecify.annotations.Nullable;
 /// lower token than it has seen.
 ///
 /// The lock is not replicated and not strictly fair. A method that needs the node waits up to 10 s for an unreachable one, and then throws
-/// [NodeUnavailableException]. Two handles of one name exclude each other, even in one thread; [Leasehold#lock]
-/// returns the same one each time.
+/// [NodeUnavailableException]. Two handles of one name exclude each other, even in one thread; [Leasehold#lock] returns the same one each
+/// time.
 public final class RemoteLock implements Lock {
     /// The lock `NAME` is the named memory `lock/NAME`, also for a node's policy.
     static final String PREFIX = "lock/";

@@ -3,6 +3,7 @@ package io.leasehold.rdma.internal.tls;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.leasehold.rdma.Tls;
+import io.leasehold.rdma.internal.NicClock;
 import java.io.EOFException;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
@@ -10,7 +11,9 @@ import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
+import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
 import javax.naming.InvalidNameException;
 import javax.naming.ldap.LdapName;
 import javax.net.ssl.SSLEngine;
@@ -28,6 +31,8 @@ public final class Handshake {
     public static final String TLS_REQUIRED = "the node requires TLS; connect with its CA, and with a token or a certificate";
     public static final int TEXT_BYTES_MAX = 1024;
     private static final System.Logger LOG = System.getLogger(Handshake.class.getName());
+    private static final Duration LOG_INTERVAL = Duration.ofSeconds(1);
+    private static final AtomicLong NEXT_LOG_NANOS = new AtomicLong(NicClock.nanos());
     private static final byte HANDSHAKE_RECORD = 22;
     private static final int DRAINED_BYTES_MAX = 1 << 16;
 
@@ -95,10 +100,16 @@ public final class Handshake {
             authenticate(tls, engine, socket, read(socket, deadlineNanos));
             return socket;
         } catch (SSLException e) {
-            LOG.log(Level.INFO, "refused a connection from {0}: {1}", plain.getRemoteSocketAddress(), e.getMessage());
+            LOG.log(levelOfRefusal(), "refused a connection from {0}: {1}", plain.getRemoteSocketAddress(), e.getMessage());
             linger(plain, deadlineNanos);
             throw e;
         }
+    }
+
+    /// Whoever reaches the port can cause refusals, and must not fill a disk with them.
+    private static Level levelOfRefusal() {
+        long due = NEXT_LOG_NANOS.get();
+        return NicClock.nanos() - due >= 0 && NEXT_LOG_NANOS.compareAndSet(due, NicClock.deadline(LOG_INTERVAL)) ? Level.INFO : Level.DEBUG;
     }
 
     private static SSLParameters parameters(SSLEngine engine) {
