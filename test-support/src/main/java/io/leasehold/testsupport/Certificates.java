@@ -38,6 +38,8 @@ public final class Certificates {
         return issue(commonName, "DNS:localhost,IP:127.0.0.1", 2);
     }
 
+    /// Issues a certificate for any hosts and time.
+    ///
     /// @param hosts the subject's alternative names, in the notation of `openssl`
     /// @param days negative for a certificate that has expired
     public Pair issue(String commonName, String hosts, int days) {
