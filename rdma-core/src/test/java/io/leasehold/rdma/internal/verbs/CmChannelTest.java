@@ -312,10 +312,13 @@ final class CmChannelTest {
             }
             for (int i = 0; i < makers; i++) {
                 all.add(executor.submit(() -> {
-                    for (int round = 0; round < rounds; round++) {
-                        comeAndGo(round % 3);
+                    try {
+                        for (int round = 0; round < rounds; round++) {
+                            comeAndGo(round % 3);
+                        }
+                    } finally {
+                        done.incrementAndGet();
                     }
-                    return done.incrementAndGet();
                 }));
             }
             for (Future<?> one : all) {

@@ -99,7 +99,7 @@ public class FakeVerbs implements VerbsLibrary {
     /// The queues that would raise an event.
     final Set<Long> armed = new HashSet<>();
     final List<Long> freedWindows = new ArrayList<>();
-    final List<Long> destroyedPairs = new ArrayList<>();
+    final List<Long> destroyedPairs = new CopyOnWriteArrayList<>();
     /// Runs while a queue pair is being modified, before it is.
     volatile Runnable duringModify = () -> { };
     /// What the next control call of that name fails with.
