@@ -9,6 +9,8 @@ import io.leasehold.benchmarks.report.EverydayReport;
 import io.leasehold.benchmarks.subject.Peer;
 import io.leasehold.benchmarks.workload.EverydayRow;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
@@ -60,6 +62,20 @@ final class EverydayCommandTest {
         assertThat(report.targets("row", "TCP", 1.5)).extracting(Bar::verdict).containsExactly(Bar.Verdict.HOLDS, Bar.Verdict.FALLS_SHORT);
         assertThat(report.targets("row", "TCP", 1.6).getFirst().verdict()).isEqualTo(Bar.Verdict.FALLS_SHORT);
         assertThat(report.targets("alone", "TCP", 1)).extracting(Bar::verdict).containsOnly(Bar.Verdict.NOT_MEASURED);
+    }
+
+    @Test
+    void tlsMustKeepFourFifths_orAsMuchAsRedis() {
+        EverydayReport report = new EverydayReport();
+        Map.of("Redis", 200, "Redis with TLS", 140, "a", 100, "a with TLS", 75, "b", 100, "b with TLS", 65)
+                .forEach((subject, perSecond) -> report.add("row", subject, new EverydayReport.Turn(perSecond, 1, 1, 1)));
+        Map.of("a", 100, "a with TLS", 85, "b", 100, "b with TLS", 75)
+                .forEach((subject, perSecond) -> report.add("alone", subject, new EverydayReport.Turn(perSecond, 1, 1, 1)));
+
+        for (String row : List.of("row", "alone")) {
+            assertThat(report.tlsTarget(row, "a").verdict()).isEqualTo(Bar.Verdict.HOLDS);
+            assertThat(report.tlsTarget(row, "b").verdict()).isEqualTo(Bar.Verdict.FALLS_SHORT);
+        }
     }
 
     @Test

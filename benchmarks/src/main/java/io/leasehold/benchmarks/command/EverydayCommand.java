@@ -113,6 +113,7 @@ public final class EverydayCommand implements Callable<Integer> {
                     report.lines(row.label()).forEach(System.out::println);
                     if (comparesTls) {
                         targets.add(report.tlsTarget(row.label(), TCP));
+                        System.out.println(targets.getLast().wanted() + "? It keeps " + targets.getLast().figure());
                     } else {
                         subjects.forEach(subject -> targets.addAll(subject.link == null ? List.of()
                                 : report.targets(row.label(), subject.name(), row.target(subject.link))));
