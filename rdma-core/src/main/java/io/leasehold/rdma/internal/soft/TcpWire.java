@@ -5,7 +5,6 @@ import io.leasehold.rdma.QueuePairState;
 import io.leasehold.rdma.WorkCompletion;
 import io.leasehold.rdma.Yielding;
 import io.leasehold.rdma.internal.NicClock;
-import io.leasehold.rdma.internal.tls.CipherWarmUp;
 import io.leasehold.rdma.internal.tls.TlsChannel;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -117,9 +116,6 @@ final class TcpWire implements RemoteWire {
         requester = new FrameRequester(own, output);
         responder = new FrameResponder(own, output);
         output.putOpening(opening);
-        if (channel instanceof TlsChannel) {
-            CipherWarmUp.start();
-        }
         channel.configureBlocking(false);
         selector = Selector.open();
         try {

@@ -12,8 +12,10 @@ import java.nio.ByteBuffer;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 import javax.naming.InvalidNameException;
 import javax.naming.ldap.LdapName;
 import javax.net.ssl.SSLEngine;
@@ -33,6 +35,8 @@ public final class Handshake {
     private static final System.Logger LOG = System.getLogger(Handshake.class.getName());
     private static final Duration LOG_INTERVAL = Duration.ofSeconds(1);
     private static final AtomicLong NEXT_LOG_NANOS = new AtomicLong(NicClock.nanos());
+    /// The JDK compares the whole key for each record, so the shorter key is cheaper for short records.
+    private static final String PREFERRED_SUITE = "TLS_AES_128_GCM_SHA256";
     private static final byte HANDSHAKE_RECORD = 22;
     private static final int DRAINED_BYTES_MAX = 1 << 16;
 
@@ -115,6 +119,8 @@ public final class Handshake {
     private static SSLParameters parameters(SSLEngine engine) {
         SSLParameters parameters = engine.getSSLParameters();
         parameters.setProtocols(new String[] {"TLSv1.3"});
+        parameters.setCipherSuites(Stream.of(parameters.getCipherSuites())
+                .sorted(Comparator.comparing(suite -> !suite.equals(PREFERRED_SUITE))).toArray(String[]::new));
         return parameters;
     }
 
