@@ -76,6 +76,7 @@ final class EverydayCommandTest {
             assertThat(report.tlsTarget(row, "a").verdict()).isEqualTo(Bar.Verdict.HOLDS);
             assertThat(report.tlsTarget(row, "b").verdict()).isEqualTo(Bar.Verdict.FALLS_SHORT);
         }
+        assertThat(report.overallTlsTarget("b").figure()).isEqualTo("0.70");
     }
 
     @Test

@@ -112,19 +112,26 @@ public final class EverydayCommand implements Callable<Integer> {
                     measure(row, subjects, report);
                     report.lines(row.label()).forEach(System.out::println);
                     if (comparesTls) {
-                        targets.add(report.tlsTarget(row.label(), TCP));
-                        System.out.println(targets.getLast().wanted() + "? It keeps " + targets.getLast().figure());
+                        targets.add(printed(report.tlsTarget(row.label(), TCP)));
                     } else {
                         subjects.forEach(subject -> targets.addAll(subject.link == null ? List.of()
                                 : report.targets(row.label(), subject.name(), row.target(subject.link))));
                     }
                 }
             }
+            if (comparesTls) {
+                targets.add(printed(report.overallTlsTarget(TCP)));
+            }
             if (plot != null && subjects.getFirst().link == null) {
                 report.plot(plot);
             }
         }
         return RunOptions.judge(targets, checks, System.out);
+    }
+
+    private static Bar printed(Bar tlsTarget) {
+        System.out.println(tlsTarget.wanted() + "? It keeps " + tlsTarget.figure());
+        return tlsTarget;
     }
 
     private List<Subject> start(Resources resources, @Nullable TlsFiles tls) throws IOException {

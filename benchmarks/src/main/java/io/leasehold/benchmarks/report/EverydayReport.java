@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.io.Serializable;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -84,10 +85,24 @@ public final class EverydayReport {
 
     /// The target for the share of its throughput that a subject keeps with TLS.
     public Bar tlsTarget(String workload, String subject) {
-        double kept = ratio(workload, subject + WITH_TLS, subject, Turn::perSecond);
-        double keptByRedis = ratio(workload, BASELINE + WITH_TLS, BASELINE, Turn::perSecond);
-        return target(String.format(Locale.ROOT, "%s, %s: TLS keeps %.1f, or Redis's %.2f", workload, subject, TLS_SHARE_MIN, keptByRedis),
+        return tlsTarget(workload, List.of(workload), subject);
+    }
+
+    /// The same target for the geometric mean of all workloads.
+    public Bar overallTlsTarget(String subject) {
+        return tlsTarget("all workloads", turns.rowKeySet(), subject);
+    }
+
+    private Bar tlsTarget(String label, Collection<String> workloads, String subject) {
+        double kept = keptWithTls(workloads, subject);
+        double keptByRedis = keptWithTls(workloads, BASELINE);
+        return target(String.format(Locale.ROOT, "%s, %s: TLS keeps %.1f, or Redis's %.2f", label, subject, TLS_SHARE_MIN, keptByRedis),
                 kept, kept >= TLS_SHARE_MIN || kept >= keptByRedis);
+    }
+
+    private double keptWithTls(Collection<String> workloads, String subject) {
+        return Math.exp(workloads.stream().mapToDouble(workload -> Math.log(ratio(workload, subject + WITH_TLS, subject, Turn::perSecond)))
+                .average().orElse(Double.NaN));
     }
 
     /// A target whose `ratio` is NaN was not measured.
