@@ -51,6 +51,7 @@
     <jmh.version>1.37</jmh.version>
     <!-- Stays at 1.9.3: later releases carry other terms of use. -->
     <jqwik.version>1.9.3</jqwik.version>
+    <picocli.version>4.7.7</picocli.version>
     <jspecify.version>1.0.1</jspecify.version>
     <junit.version>5.14.4</junit.version>
     <micrometer.version>1.14.5</micrometer.version>

@@ -23,7 +23,6 @@
     <jetcd.version>0.8.5</jetcd.version>
     <lettuce.version>6.8.1.RELEASE</lettuce.version>
     <netty.version>4.1.124.Final</netty.version>
-    <picocli.version>4.7.7</picocli.version>
     <xchart.version>3.8.8</xchart.version>
     <ycsb.version>0.17.0</ycsb.version>
     <!-- The tests often wait for child processes and their timeouts. -->
@@ -72,6 +71,12 @@
     <dependency>
       <groupId>io.leasehold</groupId>
       <artifactId>leasehold-structures</artifactId>
+    </dependency>
+    <!-- The serverless applications and the Lua interpreter, which are measured too. -->
+    <dependency>
+      <groupId>io.leasehold</groupId>
+      <artifactId>leasehold-examples</artifactId>
+      <version>${project.version}</version>
     </dependency>
     <!-- The durable nodes of `bench replication`. -->
     <dependency>

@@ -37,6 +37,17 @@
       <version>${slf4j.version}</version>
       <scope>runtime</scope>
     </dependency>
+    <!-- The options of the larger examples. -->
+    <dependency>
+      <groupId>info.picocli</groupId>
+      <artifactId>picocli</artifactId>
+      <version>${picocli.version}</version>
+    </dependency>
+    <!-- Hashing streams, escapers and ordered collections. -->
+    <dependency>
+      <groupId>com.google.guava</groupId>
+      <artifactId>guava</artifactId>
+    </dependency>
     <!-- @NullMarked and @Nullable in signatures; optional at run time. -->
     <dependency>
       <groupId>org.jspecify</groupId>

@@ -15,7 +15,6 @@
 
   <properties>
     <gson.version>2.13.2</gson.version>
-    <picocli.version>4.7.7</picocli.version>
   </properties>
 
   <dependencies>

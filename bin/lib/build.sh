@@ -10,7 +10,7 @@ choose_module() {
     verification/attack) build_modules=(test-support rdma-core testkit lease structures replication tools examples "$1") ;;
     verification/trials) build_modules=(test-support rdma-core testkit lease structures replication "$1") ;;
     verification/*) build_modules=(test-support rdma-core testkit lease structures "$1") ;;
-    benchmarks) build_modules=(test-support rdma-core lease structures replication "$1") ;;
+    benchmarks) build_modules=(test-support rdma-core lease structures replication examples "$1") ;;
     *) build_modules=(rdma-core lease structures replication "$1") ;;
   esac
   class_path_file=$root/$build_module/target/classpath

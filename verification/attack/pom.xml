@@ -17,7 +17,6 @@
   <!-- Versions stand here and not in the parent: who builds only the examples fetches none of this. -->
   <properties>
     <jazzer.version>0.30.0</jazzer.version>
-    <picocli.version>4.7.7</picocli.version>
   </properties>
 
   <dependencies>

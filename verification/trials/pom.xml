@@ -16,7 +16,6 @@
 
   <properties>
     <lincheck.version>3.7</lincheck.version>
-    <picocli.version>4.7.7</picocli.version>
     <!-- The tests often wait for child processes and their timeouts. -->
     <forkCount>2</forkCount>
   </properties>

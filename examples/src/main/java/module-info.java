@@ -4,7 +4,11 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 module io.leasehold.examples {
     requires transitive io.leasehold.structures;
+    requires com.google.common;
+    requires info.picocli;
     requires java.desktop;
+    requires java.xml;
+    requires jdk.httpserver;
     requires static transitive org.jspecify;
 
     exports io.leasehold.examples;
