@@ -16,4 +16,7 @@ module io.leasehold.examples {
     exports io.leasehold.examples.hashtable;
     exports io.leasehold.examples.kvs;
     exports io.leasehold.examples.memtest;
+    exports io.leasehold.examples.payroll;
+
+    opens io.leasehold.examples.payroll to info.picocli;
 }

@@ -37,7 +37,7 @@ import picocli.CommandLine.Option;
 /// What protection costs.
 @Command(name = "protection", mixinStandardHelpOptions = true,
         description = "what leases cost: none, on structures, on blocks, on windows or on regions; READs beside bare rings; grants "
-                + "beside registration; and a message for each operation instead")
+                + "beside registration; a message for each operation instead; and two serverless applications")
 public final class ProtectionCommand implements Callable<Integer> {
     private static final String RING = "bare ring";
     private static final String LEASE = "lease";
@@ -67,7 +67,9 @@ public final class ProtectionCommand implements Callable<Integer> {
         /// The same on a node whose leases rest on memory regions, and bare registration.
         REGIONS,
         /// Maps behind a message for each operation.
-        RPC
+        RPC,
+        /// The serverless applications without leases, on windows, on regions and by calls.
+        APPLICATIONS
     }
 
     @Option(names = "--parts", split = ",", paramLabel = "PART", description = "${COMPLETION-CANDIDATES} (default: all)")
@@ -117,6 +119,9 @@ public final class ProtectionCommand implements Callable<Integer> {
         }
         if (parts.contains(Part.RPC)) {
             addRpc(setup, trials);
+        }
+        if (parts.contains(Part.APPLICATIONS)) {
+            trials.addAll(ApplicationTrials.of(setup, subject(Protection.NONE), link));
         }
         return trials;
     }

@@ -1,6 +1,5 @@
 package io.leasehold.examples.faas;
 
-import io.leasehold.lease.Lease;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -33,7 +32,7 @@ record Frame(int width, int height, byte[] content) {
     /// Writes it to the start of what the lease covers, which needs the right to write and no other.
     ///
     /// @throws IllegalArgumentException if it is too large for that
-    void write(Lease lease) {
+    void write(Range lease) {
         long length = HEADER_BYTES + (long) content.length;
         if (length > lease.lengthBytes()) {
             throw new IllegalArgumentException("the picture takes " + length + " bytes here, and there is room for " + lease.lengthBytes()
@@ -52,7 +51,7 @@ record Frame(int width, int height, byte[] content) {
     /// Reads what is at the start of what the lease covers, which needs the right to read and no other.
     ///
     /// @throws IllegalStateException if nobody has written a frame there
-    static Frame read(Lease lease) {
+    static Frame read(Range lease) {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment header = arena.allocate(HEADER_BYTES);
             lease.read(0, header);

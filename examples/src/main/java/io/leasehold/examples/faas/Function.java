@@ -2,7 +2,6 @@ package io.leasehold.examples.faas;
 
 import io.leasehold.examples.Lifeline;
 import io.leasehold.lease.AccessRight;
-import io.leasehold.lease.Lease;
 import io.leasehold.lease.LeaseMode;
 import io.leasehold.lease.LeaseRequest;
 import io.leasehold.lease.RemoteAddress;
@@ -60,19 +59,20 @@ final class Function {
         Lifeline.ofStandardInput();
         String principal = System.getenv().getOrDefault(PRINCIPAL_VARIABLE, "");
         try (Session session = connect(arguments.get(1), principal)) {
-            invoke(Stage.of(arguments.get(0)), session, Place.of(arguments.subList(2, 5)), Place.of(arguments.subList(5, 8)));
+            invoke(Stage.of(arguments.get(0)), Access.leased(session), Place.of(arguments.subList(2, 5)),
+                    Place.of(arguments.subList(5, 8)));
             return 0;
         }
     }
 
     /// Applies `stage` to what is at `input`, and leaves the result at `output`.
-    static void invoke(Stage stage, Session session, Place input, Place output) {
+    static void invoke(Stage stage, Access access, Place input, Place output) {
         Frame read;
-        try (Lease lease = session.acquire(toRead(input))) {
+        try (Range lease = access.open(toRead(input))) {
             read = Frame.read(lease);
         }
         Frame result = stage.apply(read);
-        try (Lease lease = session.acquire(toWrite(output))) {
+        try (Range lease = access.open(toWrite(output))) {
             result.write(lease);
         }
     }

@@ -10,22 +10,22 @@ import java.util.concurrent.ConcurrentHashMap;
 /// and the owner of it all may do everything.
 ///
 /// A principal is a name that only its holder knows. Thread-safe.
-final class HandedRights implements AccessPolicy {
+public final class HandedRights implements AccessPolicy {
     private final String owner;
     /// By principal, then by the name of the memory.
     private final Map<String, Map<String, Set<AccessRight>>> handed = new ConcurrentHashMap<>();
 
-    HandedRights(String owner) {
+    public HandedRights(String owner) {
         this.owner = owner;
     }
 
     /// Lets `principal` do what `rights` says, with the named memory in it, and nothing else.
-    void hand(String principal, Map<String, Set<AccessRight>> rights) {
+    public void hand(String principal, Map<String, Set<AccessRight>> rights) {
         handed.put(principal, Map.copyOf(rights));
     }
 
     /// Lets `principal` get no lease any more; those that it has run to their end.
-    void withdraw(String principal) {
+    public void withdraw(String principal) {
         handed.remove(principal);
     }
 
@@ -36,5 +36,10 @@ final class HandedRights implements AccessPolicy {
         }
         return target.kind() == Kind.NAMED
                 && handed.getOrDefault(principal, Map.of()).getOrDefault(target.name(), Set.of()).containsAll(rights);
+    }
+
+    @Override
+    public boolean allowsDestroying(String principal, Target target) {
+        return principal.equals(owner);
     }
 }

@@ -75,7 +75,7 @@ final class Platform implements AutoCloseable {
     /// @throws IllegalStateException if a function fails
     byte[] run(byte[] picture) throws IOException, InterruptedException {
         try (Lease lease = session.acquire(Function.toWrite(place(0)))) {
-            Frame.encoded(picture).write(lease);
+            Frame.encoded(picture).write(Range.of(lease));
         }
         for (Stage stage : Stage.values()) {
             long start = System.nanoTime();
@@ -84,7 +84,7 @@ final class Platform implements AutoCloseable {
                     (System.nanoTime() - start) / 1_000_000);
         }
         try (Lease lease = session.acquire(Function.toRead(place(links.size() - 1)))) {
-            return Frame.read(lease).content();
+            return Frame.read(Range.of(lease)).content();
         }
     }
 

@@ -8,7 +8,10 @@ import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.Lease;
 import io.leasehold.lease.LeaseMode;
 import io.leasehold.lease.LeaseRequest;
+import io.leasehold.lease.MemoryNode;
+import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.Session;
+import io.leasehold.lease.SessionOptions;
 import io.leasehold.testsupport.Jvm;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -78,6 +81,18 @@ final class FaasTest {
     }
 
     @Test
+    void theChainMakesTheSameThumbnailWithEachAccess() throws IOException {
+        byte[] picture = Faas.drawn();
+        byte[] expected = Stage.applyAll(picture);
+        try (MemoryNode node = MemoryNode.start(NodeOptions.ofMemory(64 << 20).allowingUnprotected());
+                Session session = Session.connect(node.address().toString(), SessionOptions.defaults())) {
+            for (Access access : List.of(Access.unprotected(session), Access.byCalls(session), Access.leased(session))) {
+                assertThat(new Thumbnails(session, access, 8 << 20).run(picture)).isEqualTo(expected);
+            }
+        }
+    }
+
+    @Test
     void rightsEndWithTheStage() {
         try (Platform platform = Platform.start()) {
             String principal = platform.hand(Stage.DECODE);
@@ -113,7 +128,7 @@ final class FaasTest {
             Frame frame = new Frame(2, 0x01020304, new byte[] {5, 6, 7});
             try (Session session = Function.connect(platform.address(), principal);
                     Lease output = session.acquire(Function.toWrite(platform.place(1)))) {
-                frame.write(output);
+                frame.write(Range.of(output));
             }
             String reader = platform.hand(Stage.THUMBNAIL);
             try (Session session = Function.connect(platform.address(), reader);
@@ -124,7 +139,7 @@ final class FaasTest {
                 ValueLayout.OfInt layout = ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
                 assertThat(IntStream.of(0, 4, 8, 12).map(at -> bytes.get(layout, at))).containsExactly(3, 2, 0x01020304, 0);
                 assertThat(bytes.asSlice(16).toArray(ValueLayout.JAVA_BYTE)).containsExactly(5, 6, 7);
-                assertThat(Frame.read(input)).usingRecursiveComparison().isEqualTo(frame);
+                assertThat(Frame.read(Range.of(input))).usingRecursiveComparison().isEqualTo(frame);
             }
         }
     }
