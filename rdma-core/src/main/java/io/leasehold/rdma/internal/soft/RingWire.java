@@ -168,10 +168,12 @@ final class RingWire implements RemoteWire {
 
     @Override
     public boolean advance(SoftCompletionQueue polled, @Nullable WorkCompletion into) {
-        if (!life.hasInFlight()) {
+        if (life.hasInFlight()) {
+            looks++;
+        } else if (!napping) {
+            // While the thread naps, only a poller can take in a SEND that responds to one which is already acknowledged.
             return false;
         }
-        looks++;
         // Without the lock: who looks often must not be in the way of who posts.
         if (!input.seemsToHold() || !own.sendLock().tryLock()) {
             return false;
