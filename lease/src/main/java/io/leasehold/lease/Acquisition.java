@@ -6,6 +6,7 @@ import io.leasehold.lease.internal.protocol.ControlCodec;
 import io.leasehold.lease.internal.protocol.ControlMessage.Acquire;
 import io.leasehold.lease.internal.protocol.ControlMessage.AcquireAll;
 import io.leasehold.lease.internal.protocol.ControlMessage.AcquireIn;
+import io.leasehold.lease.internal.protocol.ControlMessage.AllocateLeased;
 import io.leasehold.lease.internal.protocol.ControlMessage.Failed;
 import io.leasehold.lease.internal.protocol.ControlMessage.Granted;
 import io.leasehold.lease.internal.protocol.ControlMessage.GrantedAll;
@@ -13,6 +14,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.OtherGrant;
 import io.leasehold.lease.internal.protocol.ControlMessage.Range;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reply;
 import io.leasehold.lease.internal.protocol.ControlMessage.Request;
+import io.leasehold.lease.internal.protocol.ControlMessage.Upgrade;
 import io.leasehold.lease.internal.time.SystemClock;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -122,15 +124,38 @@ final class Acquisition {
         return future;
     }
 
-    private static Request message(SessionCore core, List<LeaseRequest> requests, boolean wholeChunk, OptionalLong allocation) {
-        LeaseRequest first = requests.getFirst();
+    /// Allocates the length of `request` and leases it, whatever its address is.
+    static Lease allocate(SessionCore core, String hint, LeaseRequest request) {
+        return one(core, "allocate", request, new AllocateLeased(hint, acquire(core, request, false)));
+    }
+
+    /// Asks for `request` as an upgrade of `base`.
+    static Lease upgrade(Lease base, LeaseRequest request) {
+        return one(base.session(), "upgrade", request, new Upgrade(base.id(), AccessBits.mask(request.rights()), request.mode(),
+                SystemClock.nanosOf(request.term()), SystemClock.nanosOf(request.patience())));
+    }
+
+    private static Lease one(SessionCore core, String operation, LeaseRequest request, Request message) {
+        core.state().requireOpen(operation);
+        ControlCall call = ControlCall.within(timeout(core, request), operation, message, null);
+        core.control().start(List.of(call));
+        List<Lease> leases = new ArrayList<>(1);
+        new Acquisition(core, List.of(request), call).await(leases);
+        return leases.getFirst();
+    }
+
+    private static Acquire acquire(SessionCore core, LeaseRequest first, boolean wholeChunk) {
         long term = SystemClock.nanosOf(first.term());
         long life = SystemClock.nanosOf(first.maxLife());
         // The node grants no more than its longest term, so a longer wish does not make the unit coarser.
         long counted = Math.max(term, Math.min(life, core.maxTermNanos()));
         long unit = Math.max(UNIT_NANOS, (counted + UNITS_MAX - 1) / UNITS_MAX);
-        Acquire acquire = new Acquire(first.address().offset(), first.lengthBytes(), AccessBits.mask(first.rights()), first.mode(), unit,
+        return new Acquire(first.address().offset(), first.lengthBytes(), AccessBits.mask(first.rights()), first.mode(), unit,
                 (int) ((term + unit - 1) / unit), life, SystemClock.nanosOf(first.patience()), wholeChunk);
+    }
+
+    private static Request message(SessionCore core, List<LeaseRequest> requests, boolean wholeChunk, OptionalLong allocation) {
+        Acquire acquire = acquire(core, requests.getFirst(), wholeChunk);
         if (requests.size() == 1 && allocation.isEmpty()) {
             return acquire;
         }

@@ -8,6 +8,7 @@ import io.leasehold.lease.internal.client.data.SingleOperations;
 import io.leasehold.lease.internal.client.data.WorkChain.Kind;
 import io.leasehold.lease.internal.protocol.AccessBits;
 import io.leasehold.lease.internal.protocol.ControlMessage.Granted;
+import io.leasehold.lease.internal.protocol.Feature;
 import io.leasehold.lease.internal.time.SystemClock;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
@@ -196,6 +197,52 @@ public final class Lease implements AutoCloseable {
                 () -> new UnsupportedOperationException("node " + address.node() + " offers no two-sided access for " + this)));
     }
 
+    /// Copies `lengthBytes` from `offset` to `targetOffset` of `target`. It needs READ here and WRITE there, and the ranges may overlap.
+    ///
+    /// If both leases are of one session and one node, the node copies, in one round trip for every 64 KiB. Otherwise, and at a 0.1.0
+    /// node, the bytes pass through this client. It fails as [#read] and [#write(long, MemorySegment)] do.
+    ///
+    /// @throws OutcomeUnknownException if a part may have been copied
+    public void copyTo(long offset, Lease target, long targetOffset, long lengthBytes) {
+        new Copying(this, offset, target, targetOffset, lengthBytes).run();
+    }
+
+    /// Upgrades to an exclusive lease with all rights, and waits up to 1 s for other holders; see
+    /// [#upgrade(Set, LeaseMode, Duration, Duration)].
+    public Lease upgrade(Duration term) {
+        return upgrade(LeaseRequest.write(address, lengthBytes, term));
+    }
+
+    /// Acquires a second lease on this range, with more rights or in mode EXCLUSIVE. The node grants no conflicting lease in between, so
+    /// what was read under a SHARED lease still holds unless another SHARED or UNCHECKED lease has written it. One control round trip.
+    ///
+    /// This lease lives on with its own rights and deadline, also if the call fails, so close both. Closing only the upgrade is a
+    /// downgrade. The upgrade is extended automatically if this lease is, and never lives past this lease's longest life.
+    ///
+    /// @param newRights at least those of this lease
+    /// @param newMode that of this lease, or EXCLUSIVE if that is SHARED
+    /// @param term time from the grant to the first deadline
+    /// @param patience how long to wait for the other holders to leave
+    /// @throws UpgradeConflictException at once, if another upgrade to EXCLUSIVE overlaps this lease
+    /// @throws LeaseConflictException if the other holders did not leave in time
+    /// @throws LeaseExpiredException if this lease has ended, or ends during the wait
+    /// @throws AccessDeniedException if the node's policy refuses it
+    /// @throws CapacityException if the session may hold no further lease
+    /// @throws UnsupportedOperationException if the node is of version 0.1.0, or this is [Session#unprotected()] access
+    public Lease upgrade(Set<AccessRight> newRights, LeaseMode newMode, Duration term, Duration patience) {
+        return upgrade(LeaseRequest.of(address, lengthBytes, newRights, newMode, term).withPatience(patience));
+    }
+
+    private Lease upgrade(LeaseRequest request) {
+        if (word == null || !session.offers(Feature.UPGRADE)) {
+            throw new UnsupportedOperationException("node " + address.node() + " offers no upgrade of " + this);
+        }
+        if (!isLive()) {
+            throw endedException("upgrade of " + this);
+        }
+        return Acquisition.upgrade(this, renewalNanos > 0 ? request.autoExtended() : request);
+    }
+
     /// Moves the deadline `time` further, by one CAS on the lease word, without the node's CPU.
     ///
     /// @throws LeaseExpiredException if the lease has ended, or would outlive its longest life
@@ -347,6 +394,11 @@ public final class Lease implements AutoCloseable {
                 session.renewals().cancel(running);
             }
         }
+    }
+
+    /// Whether the node knows it by its [#id], which it does not for unprotected access.
+    boolean isGranted() {
+        return word != null;
     }
 
     long id() {

@@ -3,11 +3,15 @@ package io.leasehold.lease;
 import org.jspecify.annotations.Nullable;
 
 /// Thrown when conflicting leases did not end within the request's patience: nothing was granted. It can succeed later.
-public final class LeaseConflictException extends LeaseException {
+public sealed class LeaseConflictException extends LeaseException permits UpgradeConflictException {
     private static final long serialVersionUID = 1;
 
     LeaseConflictException(String message, @Nullable Throwable cause) {
-        super(Effect.NONE, true, message, cause);
+        this(true, message, cause);
+    }
+
+    LeaseConflictException(boolean retryable, String message, @Nullable Throwable cause) {
+        super(Effect.NONE, retryable, message, cause);
     }
 
     LeaseConflictException(String message) {

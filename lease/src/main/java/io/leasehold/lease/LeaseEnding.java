@@ -13,6 +13,8 @@ final class LeaseEnding {
         EXPIRED,
         /// It could not be extended, or was not among the leases that the node still knew when the session recovered.
         ENDED_BY_NODE,
+        /// The session has moved its memory.
+        RESIZED,
         /// The session was closed.
         SESSION_CLOSED,
         /// The session ended for another reason.
@@ -97,6 +99,8 @@ final class LeaseEnding {
             reason = "was closed";
         } else if (why == null || why == Loss.EXPIRED) {
             reason = "ended at its deadline";
+        } else if (why == Loss.RESIZED) {
+            reason = "was ended by a resize of its memory";
         } else {
             reason = why == Loss.SESSION_CLOSED ? "ended with its session" : "was ended by the node";
         }

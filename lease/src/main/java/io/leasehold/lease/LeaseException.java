@@ -41,6 +41,7 @@ public abstract sealed class LeaseException extends RuntimeException permits Acc
         LeaseException partial = switch (this) {
             case AccessDeniedException _ -> new AccessDeniedException(message, this);
             case CapacityException _ -> new CapacityException(message, this);
+            case UpgradeConflictException _ -> new UpgradeConflictException(message, this);
             case LeaseConflictException _ -> new LeaseConflictException(message, this);
             case LeaseExpiredException _ -> new LeaseExpiredException(message, this);
             case NoSuchNameException _ -> new NoSuchNameException(message, this);

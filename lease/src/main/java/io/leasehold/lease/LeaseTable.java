@@ -94,6 +94,13 @@ final class LeaseTable {
         }
     }
 
+    /// The leases that lie in `memory`.
+    List<Lease> within(Extent memory) {
+        long start = memory.address().offset();
+        return all().stream().filter(lease -> lease.address().offset() >= start && lease.address().offset() - start < memory.lengthBytes())
+                .toList();
+    }
+
     /// Ends all leases, and those that are still to be granted.
     void close(Loss why) {
         synchronized (this) {

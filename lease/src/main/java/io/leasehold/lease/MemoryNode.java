@@ -55,7 +55,9 @@ public final class MemoryNode implements AutoCloseable {
         return start(options, NodeSettings.DEFAULTS);
     }
 
-    /// As [#start(NodeOptions)], with TLS or an advertised address.
+    /// As [#start(NodeOptions)], with TLS, an advertised address or pools.
+    ///
+    /// @throws IllegalArgumentException if the pools do not fit the memory
     public static MemoryNode start(NodeOptions options, NodeSettings settings) {
         return start(RdmaDevice.open(options.device(), settings.tls()), true, options, settings, null);
     }
@@ -73,7 +75,7 @@ public final class MemoryNode implements AutoCloseable {
         return start(RdmaDevice.open(options.device(), settings.tls()), true, options, settings, replication);
     }
 
-    private static MemoryNode start(RdmaDevice device, boolean owned, NodeOptions options, NodeSettings settings,
+    static MemoryNode start(RdmaDevice device, boolean owned, NodeOptions options, NodeSettings settings,
             @Nullable CallProvider replication) {
         // The device may bring the first client before the rest of the node is made.
         CompletableFuture<NodeControl> ready = new CompletableFuture<>();
@@ -81,7 +83,8 @@ public final class MemoryNode implements AutoCloseable {
         NodeFabric fabric = NodeFabric.open(device, owned, options, limits, request -> ready.join().onRequest(request));
         try {
             SecureRandom secret = new SecureRandom();
-            NodeControl control = new NodeControl(options, newEpoch(secret), new SplittableRandom(secret.nextLong()), fabric, replication);
+            NodeControl control = new NodeControl(options, settings.pools(), newEpoch(secret), new SplittableRandom(secret.nextLong()),
+                    fabric, replication);
             control.start();
             ready.complete(control);
             return new MemoryNode(options, settings, fabric, control);

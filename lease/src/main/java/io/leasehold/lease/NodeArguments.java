@@ -78,7 +78,7 @@ record NodeArguments(@Nullable Path conf, long memoryBytes, DeviceOptions device
             address = address.withPort(port);
         }
         NodeSetup setup = new NodeSetup(others);
-        setup.check();
+        setup.check(memoryBytes);
         NodeOptions _ = setup.limited(NodeOptions.ofMemory(memoryBytes));
         return new NodeArguments(conf, memoryBytes, device.withAddress(address.host(), address.port().orElse(0)), cluster, node,
                 untilStdinCloses, data, members, Set.copyOf(given), setup).amongMembers();
@@ -95,6 +95,7 @@ record NodeArguments(@Nullable Path conf, long memoryBytes, DeviceOptions device
             case MEMBERS -> members(value);
             case MAX_SESSIONS, MAX_LEASES, MAX_LEASES_PER_SESSION -> NodeSetup.count(value);
             case MAX_TERM, SESSION_TERM -> TimeSpan.parse(value);
+            case POOLS -> NodeSetup.withPools(value);
             case HTTP -> new NodeSetup(Map.of(flag, value)).http();
             case SETTINGS, CONF, CLUSTER, DATA, TLS_CERT, TLS_KEY, TLS_CA, TOKENS, POLICY, UNTIL_STDIN_CLOSES -> value;
         };

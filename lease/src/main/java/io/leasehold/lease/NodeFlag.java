@@ -31,6 +31,8 @@ enum NodeFlag {
     MAX_LEASES_PER_SESSION("N", "most leases of one session (16384)"),
     MAX_TERM("TIME", "longest life of a lease (60s)"),
     SESSION_TERM("TIME", "how long a session lives without a heartbeat (5s)"),
+    POOLS("LIST", "set memory aside for allocation hints, each as HINT:BLOCK:TOTAL, such as\n"
+            + "records:256:16m,pages:4k:64m"),
     TLS_CERT("FILE", "accept only TLS, with this certificate chain in PEM form"),
     TLS_KEY("FILE", "its private key (the same file)"),
     TLS_CA("FILE", "admit clients and members that have a certificate from one of these authorities"),

@@ -1,23 +1,29 @@
 package io.leasehold.lease;
 
 import com.google.common.base.Preconditions;
+import io.leasehold.lease.internal.node.memory.PoolSize;
 import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.Tls;
 import io.leasehold.rdma.text.HostPort;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/// How clients reach a node, beyond its [NodeOptions]. Immutable.
+/// How clients reach a node and which pools it has, beyond its [NodeOptions]. Immutable.
 public final class NodeSettings {
-    /// No TLS, and clients dial the address at which the node listens.
+    /// No TLS and no pools, and clients dial the address at which the node listens.
     public static final NodeSettings DEFAULTS = builder().build();
 
     private final Tls tls;
     private final @Nullable HostPort advertised;
+    private final List<PoolSize> pools;
 
     private NodeSettings(Builder builder) {
         tls = builder.tls;
         advertised = builder.advertised;
+        pools = List.copyOf(builder.pools.values());
     }
 
     /// Returns a builder with the defaults.
@@ -30,6 +36,15 @@ public final class NodeSettings {
         return tls;
     }
 
+    /// How much of the node's memory its [pools][Builder#pool] take, in bytes.
+    public long pooledBytes() {
+        return PoolSize.sum(pools);
+    }
+
+    List<PoolSize> pools() {
+        return pools;
+    }
+
     EndpointAddress advertised(EndpointAddress listening) {
         return advertised == null ? listening
                 : new EndpointAddress(listening.provider(), advertised.host(), advertised.port().orElse(listening.port()),
@@ -38,6 +53,9 @@ public final class NodeSettings {
 
     /// Collects the settings. Not thread-safe.
     public static final class Builder {
+        private static final int POOLS_MAX = 64;
+
+        private final Map<String, PoolSize> pools = new LinkedHashMap<>();
         private Tls tls = Tls.NONE;
         private @Nullable HostPort advertised;
 
@@ -57,6 +75,21 @@ public final class NodeSettings {
         /// container that is not the one at which it listens.
         public Builder advertise(String address) {
             advertised = HostPort.parse(Objects.requireNonNull(address, "address"));
+            return this;
+        }
+
+        /// Sets `totalBytes` of the node's memory aside for sessions that allocate with `hint`. Each allocation takes one block. Nothing
+        /// else uses a pool, and all pools together must leave the node 1 MiB.
+        ///
+        /// @param hint 1 to 64 ASCII letters, digits, `.`, `_` or `-`
+        /// @param blockBytes a multiple of 64
+        /// @param totalBytes a multiple of `blockBytes`
+        /// @throws IllegalArgumentException also if the hint has a pool already, or there are 64 pools
+        public Builder pool(String hint, long blockBytes, long totalBytes) {
+            PoolSize pool = new PoolSize(hint, blockBytes, totalBytes);
+            Preconditions.checkArgument(!pools.containsKey(hint), "pool '%s' is defined twice", hint);
+            Preconditions.checkArgument(pools.size() < POOLS_MAX, "a node has at most %s pools", POOLS_MAX);
+            pools.put(hint, pool);
             return this;
         }
 

@@ -1,8 +1,11 @@
 package io.leasehold.lease;
 
 import com.google.common.base.Preconditions;
+import com.google.common.base.Splitter;
+import io.leasehold.lease.internal.node.memory.PoolSize;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.Tls;
+import io.leasehold.rdma.text.ByteSize;
 import io.leasehold.rdma.text.HostPort;
 import io.leasehold.rdma.text.TimeSpan;
 import java.net.InetAddress;
@@ -53,18 +56,31 @@ record NodeSetup(Map<NodeFlag, String> values) {
     }
 
     /// Checks what needs no file.
-    void check() {
+    void check(long memoryBytes) {
         for (NodeFlag flag : List.of(NodeFlag.TLS_KEY, NodeFlag.TLS_CA, NodeFlag.TOKENS)) {
             Preconditions.checkArgument(!values.containsKey(flag) || values.containsKey(NodeFlag.TLS_CERT), "%s needs --tls-cert",
                     flag.option());
         }
         Optional<?> _ = get(NodeFlag.ADVERTISE, HostPort::parse);
         Optional<?> _ = http();
+        get(NodeFlag.POOLS, NodeSetup::withPools).ifPresent(settings -> PoolSize.checkFit(settings.build().pools(), memoryBytes));
+    }
+
+    /// Settings with the pools of a list such as `records:256:16m,pages:4k:64m`.
+    static NodeSettings.Builder withPools(String list) {
+        NodeSettings.Builder settings = NodeSettings.builder();
+        for (String pool : Splitter.on(',').trimResults().split(list)) {
+            List<String> fields = Splitter.on(':').trimResults().splitToList(pool);
+            Preconditions.checkArgument(fields.size() == 3, "'%s' is not HINT:BLOCK:TOTAL, such as pages:4k:64m", pool);
+            settings.pool(fields.get(0), ByteSize.parse(fields.get(1), PoolSize.BYTES_MAX),
+                    ByteSize.parse(fields.get(2), PoolSize.BYTES_MAX));
+        }
+        return settings;
     }
 
     /// Reads the certificates and the tokens.
     NodeSettings settings() {
-        NodeSettings.Builder settings = NodeSettings.builder();
+        NodeSettings.Builder settings = get(NodeFlag.POOLS, NodeSetup::withPools).orElseGet(NodeSettings::builder);
         get(NodeFlag.ADVERTISE, Function.identity()).ifPresent(settings::advertise);
         get(NodeFlag.TLS_CERT, Path::of).ifPresent(chain -> {
             Tls.Builder tls = Tls.builder().certificate(chain, get(NodeFlag.TLS_KEY, Path::of).orElse(chain));

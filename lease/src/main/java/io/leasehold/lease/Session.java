@@ -2,11 +2,9 @@ package io.leasehold.lease;
 
 import io.leasehold.lease.call.Caller;
 import io.leasehold.lease.call.Delegation;
-import io.leasehold.lease.internal.protocol.ControlMessage.Allocate;
-import io.leasehold.lease.internal.protocol.ControlMessage.Allocated;
+import io.leasehold.lease.internal.node.memory.PoolSize;
 import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeap;
 import io.leasehold.lease.internal.protocol.ControlMessage.Done;
-import io.leasehold.lease.internal.protocol.ControlMessage.Free;
 import io.leasehold.lease.internal.protocol.ControlMessage.FreeNamed;
 import io.leasehold.lease.internal.protocol.ControlMessage.Report;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reported;
@@ -354,22 +352,50 @@ public final class Session implements AutoCloseable {
     /// @throws CapacityException if there is no room
     /// @throws NodeUnavailableException if the node cannot be reached
     public RemoteAddress allocate(long bytes, Placement placement) {
-        LeaseException failure = null;
-        for (int node : nodes.order(placement)) {
-            try {
-                SessionCore core = nodes.at(node);
-                return address(core, core.call("allocate", new Allocate(bytes), Allocated.class).offset());
-            } catch (CapacityException | NodeUnavailableException e) {
-                // What kept the first one from it is what the caller should know.
-                failure = failure == null ? e : failure;
-            }
-        }
-        throw failure != null ? failure : new NodeUnavailableException("the cluster has no memory node");
+        return SessionMemory.place(nodes, placement, memory -> memory.allocate(bytes, ""));
+    }
+
+    /// As [#allocate(long, Placement)], for one block of the [pool][NodeSettings.Builder#pool] that `hint` names. The whole block counts
+    /// against the quota, and leases cover only the `bytes`. [Placement#anywhere()] passes over nodes without that pool.
+    ///
+    /// @throws NoSuchNameException if the node has no such pool
+    /// @throws IllegalArgumentException if `bytes` exceeds the pool's block
+    /// @throws CapacityException if all blocks are in use
+    /// @throws UnsupportedOperationException if the node is of version 0.1.0
+    public RemoteAddress allocate(long bytes, Placement placement, String hint) {
+        PoolSize.checkHint(hint);
+        return SessionMemory.place(nodes, placement, memory -> memory.allocate(bytes, hint));
+    }
+
+    /// Allocates as [#allocate(long)] does, under an exclusive lease with all rights; see [#allocateLeased(LeasedAllocation)].
+    public Lease allocateLeased(long bytes, Duration term) {
+        return allocateLeased(LeasedAllocation.of(bytes, term));
+    }
+
+    /// Allocates zeroed session memory and leases all of it, or does neither. One control round trip, and two at a 0.1.0 node. The memory
+    /// outlives the lease: [#free] it by [Lease#address()].
+    ///
+    /// It fails as [#allocate(long, Placement, String)] and [#acquire(LeaseRequest)] do. The session frees memory that is granted after
+    /// the call has timed out.
+    public Lease allocateLeased(LeasedAllocation request) {
+        return SessionMemory.place(nodes, request.placement(), memory -> memory.allocateLeased(request));
+    }
+
+    /// Gives session memory another length. Its contents stay as far as they fit, and the rest is zeroed. It moves within its node and
+    /// its pool, and all leases on it end, so no other thread should use it meanwhile. After a failure it is where it was, with its
+    /// contents, but its leases may have ended.
+    ///
+    /// @param address as an allocation or a resize returned it
+    /// @return where it is now
+    /// @throws CapacityException if the node, the pool or the quota has no room for both at once
+    /// @throws IllegalArgumentException if no memory of this session begins at `address`, or `bytes` exceeds the block of its pool
+    public RemoteAddress resize(RemoteAddress address, long bytes) {
+        return nodes.at(address.node()).memory().resize(address, bytes);
     }
 
     /// Frees what [#allocate(long)] returned.
     public void free(RemoteAddress address) {
-        nodes.at(address.node()).call("free", new Free(address.offset()), Done.class);
+        nodes.at(address.node()).memory().free(address);
     }
 
     /// Opens named memory, creating it zeroed if there is none; of a cluster, on the node that its name belongs to, or another if

@@ -78,6 +78,7 @@ final class SessionCore {
     private final LeaseTable leases;
     private final Renewals renewals = new Renewals(this);
     private final NodeNames names = new NodeNames(this);
+    private final SessionMemory memory = new SessionMemory(this);
     private final Departures departures;
     private final HeapNotices notices;
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
@@ -391,6 +392,10 @@ final class SessionCore {
         return connector.isOffered(Feature.UPKEEP);
     }
 
+    boolean offers(Feature feature) {
+        return connector.isOffered(feature);
+    }
+
     boolean listsNames() {
         return connector.isOffered(Feature.LISTING);
     }
@@ -494,6 +499,10 @@ final class SessionCore {
 
     NodeNames names() {
         return names;
+    }
+
+    SessionMemory memory() {
+        return memory;
     }
 
     Renewals renewals() {

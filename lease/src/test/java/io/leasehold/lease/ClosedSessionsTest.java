@@ -12,6 +12,7 @@ import io.leasehold.testkit.RunSeed;
 import io.leasehold.testsupport.Tier;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
@@ -48,6 +49,9 @@ final class ClosedSessionsTest implements RunSeed.Reported {
                 .argument(NamedMemory.class, (_, _) -> named)
                 .argument(Consumer.class, (_, _) -> (Consumer<RemoteHeap>) RemoteHeap::requireNotDestroyed)
                 .argument(Placement.class, (_, _) -> new Placement.Anywhere())
+                .argument(LeasedAllocation.class, (chance, _) -> LeasedAllocation.of(1 + chance.nextInt(BYTES), Duration.ofMillis(200)))
+                .argument(LeaseMode.class, (chance, _) -> LeaseMode.values()[chance.nextInt(LeaseMode.values().length)])
+                .argument(Set.class, (_, _) -> Set.of(AccessRight.values()))
                 .argument(MemorySegment.class, (chance, _) -> MemorySegment.ofArray(new byte[chance.nextInt(64)]))
                 .argument(String.class, (chance, _) -> "name " + chance.nextInt(4))
                 .with(Session.class, keeper)

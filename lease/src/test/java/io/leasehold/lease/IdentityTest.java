@@ -161,7 +161,7 @@ final class IdentityTest {
 
     @Test
     void featuresAreABitSetWhoseUnknownBitsAreIgnored() {
-        assertThat(Feature.encodeAll()).containsExactly(0x17);
+        assertThat(Feature.encodeAll()).containsExactly(0xf7);
         assertThat(Feature.decode(new byte[0])).isEmpty();
         assertThat(Feature.decode(new byte[] {0, -1})).isEmpty();
         assertThat(Feature.decode(new byte[] {1, -1})).containsExactly(Feature.IDENTITY);

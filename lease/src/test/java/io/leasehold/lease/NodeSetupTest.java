@@ -66,7 +66,8 @@ final class NodeSetupTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"alice secret-0123456789", "memory", "memory 2x", "port http", "max-term 5", "max-sessions many",
-        "until-stdin-closes no", "settings other.conf", "advertise db1:x", "http 99999", "device card"})
+        "until-stdin-closes no", "settings other.conf", "advertise db1:x", "http 99999", "device card", "pools pages:4k",
+        "pools a:100:1000", "pools a:64:100", "pools a:64:64,a:64:64", "pools a/b:64:64", "pools a:0:0"})
     void aBadLineOfTheSettingsIsNamed(String line) throws IOException {
         Files.writeString(folder.resolve("node.conf"), "node 1\n" + line);
         assertThat(run("--settings DIR/node.conf", _ -> { })).isEqualTo(2);
@@ -75,7 +76,8 @@ final class NodeSetupTest {
 
     @ParameterizedTest
     @CsvSource({"--tokens DIR/t, 2, --tokens needs --tls-cert", "--max-sessions 0, 2, outside 1 to", "--max-term 0.5ms, 2, --max-term",
-        "--settings DIR/none, 1, no such file", "--policy DIR/none, 1, no such file", "--tls-cert DIR/none, 1, no such file"})
+        "--settings DIR/none, 1, no such file", "--policy DIR/none, 1, no such file", "--tls-cert DIR/none, 1, no such file",
+        "--pools a:4k:4m, 2, must leave it 1 MiB"})
     void aWrongOptionIsExplained(String line, int status, String cause) {
         assertThat(run(line, _ -> { })).isEqualTo(status);
         assertThat(err.toString(UTF_8)).contains(cause);
@@ -87,6 +89,18 @@ final class NodeSetupTest {
         assertThat(run("--max-sessions 5000 --max-leases 300000 --max-leases-per-session 20000", node -> {
             try (Session session = Session.connect(node.address(), SessionOptions.defaults())) {
                 assertThat(session.maxLeases()).isEqualTo(20_000);
+            }
+        })).as("%s", err).isZero();
+    }
+
+    @Test
+    void aNodeHasThePoolsOfItsSettingsFile() throws IOException {
+        Files.writeString(folder.resolve("node.conf"), "pools = records:256:64k, pages:4KiB:1m");
+        assertThat(run("--settings DIR/node.conf", node -> {
+            try (Session session = Session.connect(node.address(), SessionOptions.defaults())) {
+                session.allocate(1, Placement.anywhere(), "records");
+                session.allocate(1, Placement.anywhere(), "pages");
+                assertThat(node.counts().sessionBytes()).isEqualTo(256 + 4096);
             }
         })).as("%s", err).isZero();
     }

@@ -55,6 +55,7 @@ public final class ReplicationNode implements DurableNode {
 
     private final NodeOptions options;
     private final Tls tls;
+    private final long unpooledBytes;
     private final RandomGenerator random;
     private final InstantSource wallClock;
     private final DataDirectory data;
@@ -84,6 +85,7 @@ public final class ReplicationNode implements DurableNode {
     private ReplicationNode(NodeOptions options, NodeSettings settings, DataDirectory data, InstantSource wallClock,
             RandomGenerator random) {
         tls = settings.tls();
+        unpooledBytes = options.memoryBytes() - settings.pooledBytes();
         this.options = options;
         this.data = data;
         this.wallClock = wallClock;
@@ -199,7 +201,7 @@ public final class ReplicationNode implements DurableNode {
 
     private long roomBytes() {
         Tables memory = tables;
-        return options.memoryBytes() / STORED_PART - (memory == null ? 0 : memory.storedBytes());
+        return unpooledBytes / STORED_PART - (memory == null ? 0 : memory.storedBytes());
     }
 
     private Answer.Status status() {

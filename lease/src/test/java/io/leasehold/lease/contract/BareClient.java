@@ -24,6 +24,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
 import io.leasehold.lease.internal.protocol.ControlMessage.Relinquish;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reply;
 import io.leasehold.lease.internal.protocol.ControlMessage.Request;
+import io.leasehold.lease.internal.protocol.ControlMessage.Upgrade;
 import io.leasehold.lease.internal.protocol.ControlMessage.Welcome;
 import io.leasehold.lease.internal.protocol.LeaseAccess;
 import io.leasehold.lease.internal.protocol.MalformedMessageException;
@@ -92,6 +93,8 @@ public final class BareClient implements AutoCloseable {
     private final WorkCompletion dataCompletion = new WorkCompletion();
     private final List<QueuePair> pairs = new ArrayList<>();
     private final Map<Long, Integer> keys = new HashMap<>();
+    /// Responses that came while the client waited for another.
+    private final Map<Long, Reply> early = new HashMap<>();
     private final Welcome welcome;
     private final @Nullable Map<Integer, Granted> leasesByKey;
     private @Nullable BareCalls calls;
@@ -209,8 +212,19 @@ public final class BareClient implements AutoCloseable {
         return answer(send(request), request);
     }
 
-    private Reply answer(long asked, Request request) {
-        while (true) {
+    /// Whether the node has responded to a request that was [sent][#send].
+    boolean isAnswered(long asked) {
+        call(new ControlMessage.Report());
+        return early.containsKey(asked);
+    }
+
+    /// Waits for the response to a request that was [sent][#send], and keeps the key if it grants a lease.
+    Reply await(long asked) {
+        return kept(answer(asked, "request " + asked));
+    }
+
+    private Reply answer(long asked, Object request) {
+        while (!early.containsKey(asked)) {
             if (!next(controlCompletions, controlCompletion)) {
                 throw new AssertionError("no answer to " + request + " within " + PATIENCE);
             }
@@ -219,11 +233,12 @@ public final class BareClient implements AutoCloseable {
             }
             if (controlCompletion.opcode() == WorkCompletionOpcode.RECV) {
                 ControlCodec.Frame frame = take((int) controlCompletion.id(), controlCompletion.byteLength());
-                if (frame.requestId() == asked && frame.message() instanceof Reply reply) {
-                    return reply;
+                if (frame.message() instanceof Reply reply) {
+                    early.put(frame.requestId(), reply);
                 }
             }
         }
+        return early.remove(asked);
     }
 
     /// Sends a request and waits for an answer that must be a `kind`.
@@ -251,6 +266,9 @@ public final class BareClient implements AutoCloseable {
     }
 
     private Request onTheWay(Request request) {
+        if (request instanceof Upgrade asked) {
+            return new Upgrade(asked.lease(), asked.access(), modes.apply(asked.mode()), asked.termNanos(), asked.patienceNanos());
+        }
         return request instanceof Acquire asked ? new Acquire(asked.offset(), asked.lengthBytes(), asked.access(),
                 modes.apply(asked.mode()), asked.unitNanos(), asked.units(), asked.maxLifeNanos(), asked.patienceNanos(),
                 asked.wholeChunk()) : request;
@@ -276,8 +294,30 @@ public final class BareClient implements AutoCloseable {
     /// @return a [Granted] or a [Failed]
     Reply tryAcquire(long offset, long lengthBytes, Set<AccessRight> rights, LeaseMode mode, Duration term,
             Duration patience) {
-        Reply reply = call(new Acquire(offset, lengthBytes, AccessBits.mask(rights), mode, UNIT_NANOS,
+        return await(askFor(offset, lengthBytes, rights, mode, term, patience));
+    }
+
+    /// As [#tryAcquire], for [#await].
+    long askFor(long offset, long lengthBytes, Set<AccessRight> rights, LeaseMode mode, Duration term, Duration patience) {
+        return send(new Acquire(offset, lengthBytes, AccessBits.mask(rights), mode, UNIT_NANOS,
                 Math.toIntExact(term.toNanos() / UNIT_NANOS), welcome.maxTermNanos(), patience.toNanos(), false));
+    }
+
+    /// Asks for an upgrade, for [#await].
+    long askToUpgrade(Granted base, Set<AccessRight> rights, LeaseMode mode, Duration term, Duration patience) {
+        return send(new Upgrade(base.lease(), AccessBits.mask(rights), mode, term.toNanos(), patience.toNanos()));
+    }
+
+    /// Gets an upgrade that nothing stands against.
+    Granted upgrade(Granted base, Set<AccessRight> rights, LeaseMode mode, Duration term) {
+        Reply reply = await(askToUpgrade(base, rights, mode, term, Duration.ZERO));
+        if (reply instanceof Granted granted) {
+            return granted;
+        }
+        throw new AssertionError("a live lease was not upgraded to " + mode + ": " + reply);
+    }
+
+    private Reply kept(Reply reply) {
         if (reply instanceof Granted granted) {
             keys.put(granted.lease(), granted.key());
             if (leasesByKey != null) {

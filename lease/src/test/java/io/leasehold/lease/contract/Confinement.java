@@ -3,6 +3,7 @@ package io.leasehold.lease.contract;
 import static io.leasehold.rdma.WorkCompletionStatus.SUCCESS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.collect.Sets;
 import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.LeaseMode;
 import io.leasehold.lease.internal.protocol.ControlMessage.Granted;
@@ -46,6 +47,10 @@ final class Confinement implements LeaseProperty<List<Confinement.Step>> {
         record Acquire(int slot, int offset, int lengthBytes, Set<AccessRight> rights, boolean brief) implements Step {
         }
 
+        /// Upgrades the lease in `slot` by `more` rights, and keeps the upgrade in the next slot; one that was there is relinquished.
+        record Upgrade(int slot, Set<AccessRight> more) implements Step {
+        }
+
         /// Relinquishes the lease in `slot`; its key stays in use.
         record Relinquish(int slot) implements Step {
         }
@@ -81,7 +86,8 @@ final class Confinement implements LeaseProperty<List<Confinement.Step>> {
             Arbitrary<Step> touch = Combinators.combine(slots, Arbitraries.of(Verb.class), Arbitraries.of(Place.class),
                     Arbitraries.integers().between(0, ARENA_BYTES), Arbitraries.integers().between(1, 40)).as(Step.Touch::new);
             Arbitrary<Step> relinquish = slots.map(Step.Relinquish::new);
-            return Arbitraries.frequencyOf(Tuple.of(3, acquire), Tuple.of(1, relinquish),
+            Arbitrary<Step> upgrade = Combinators.combine(slots, rights).as(Step.Upgrade::new);
+            return Arbitraries.frequencyOf(Tuple.of(3, acquire), Tuple.of(2, upgrade), Tuple.of(1, relinquish),
                     Tuple.of(6, touch)).list().ofMinSize(1).ofMaxSize(12);
         }
     }
@@ -101,6 +107,7 @@ final class Confinement implements LeaseProperty<List<Confinement.Step>> {
             for (Step step : steps) {
                 switch (step) {
                     case Step.Acquire acquire -> acquire(acquire, slots);
+                    case Step.Upgrade upgrade -> upgrade(upgrade, slots);
                     case Step.Relinquish(int slot) -> relinquish(slot, slots);
                     case Step.Touch touch -> touch(touch, slots, memory);
                 }
@@ -122,6 +129,17 @@ final class Confinement implements LeaseProperty<List<Confinement.Step>> {
                     () -> cluster.node().counts().leases() == liveBefore);
         }
         slots.put(wanted.slot, new Held(lease, lease.key(), wanted.rights, !wanted.brief));
+    }
+
+    private void upgrade(Step.Upgrade wanted, Map<Integer, Held> slots) {
+        Held base = slots.get(wanted.slot);
+        if (base != null && base.live) {
+            int slot = (wanted.slot + 1) % SLOTS;
+            relinquish(slot, slots);
+            Set<AccessRight> rights = Sets.union(base.rights, wanted.more);
+            Granted lease = client.upgrade(base.lease, rights, LeaseMode.UNCHECKED, LeaseCluster.FOR_EVER);
+            slots.put(slot, new Held(lease, lease.key(), rights, true));
+        }
     }
 
     private void relinquish(int slot, Map<Integer, Held> slots) {

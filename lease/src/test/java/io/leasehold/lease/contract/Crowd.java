@@ -8,6 +8,7 @@ import io.leasehold.lease.LeaseMode;
 import io.leasehold.lease.LeaseRequest;
 import io.leasehold.lease.RemoteAddress;
 import io.leasehold.lease.Session;
+import io.leasehold.lease.UpgradeConflictException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,7 +26,7 @@ import net.jqwik.api.Combinators;
 ///
 /// Each thread of a crowd acquires with patience and then enters its range in a table that has a counter for each byte: readers
 /// are counted up, a writer finds zero and leaves -1. The entries lie within the lease's life as the library sees it: after the
-/// grant, before the lease is closed.
+/// grant, before the lease is closed. A reader that upgrades finds itself alone, or is refused at once; a deadlock would time out.
 final class Crowd implements LeaseProperty<List<List<Crowd.Visit>>> {
     private static final int ARENA_BYTES = 64;
     private static final int WRITER = -1;
@@ -35,7 +36,9 @@ final class Crowd implements LeaseProperty<List<List<Crowd.Visit>>> {
     private final RemoteAddress arena;
 
     /// One lease, held for a moment.
-    record Visit(boolean writes, int offset, int lengthBytes) {
+    ///
+    /// @param upgrades whether a reader tries to become a writer
+    record Visit(boolean writes, int offset, int lengthBytes, boolean upgrades) {
     }
 
     /// What each thread of a crowd of 2 to 4 does.
@@ -43,8 +46,8 @@ final class Crowd implements LeaseProperty<List<List<Crowd.Visit>>> {
         @Override
         public Arbitrary<List<List<Visit>>> get() {
             return Combinators.combine(Arbitraries.of(true, false), Arbitraries.integers().between(0, ARENA_BYTES / 2 - 1),
-                    Arbitraries.integers().between(1, ARENA_BYTES / 2)).as(Visit::new).list().ofMinSize(1).ofMaxSize(6)
-                    .list().ofMinSize(2).ofMaxSize(4);
+                    Arbitraries.integers().between(1, ARENA_BYTES / 2), Arbitraries.of(true, false)).as(Visit::new)
+                    .list().ofMinSize(1).ofMaxSize(6).list().ofMinSize(2).ofMaxSize(4);
         }
     }
 
@@ -80,18 +83,36 @@ final class Crowd implements LeaseProperty<List<List<Crowd.Visit>>> {
         LeaseRequest request = LeaseRequest.of(arena.plus(visit.offset), visit.lengthBytes, Set.of(AccessRight.READ),
                 cluster.onTheWay(visit.writes ? LeaseMode.EXCLUSIVE : LeaseMode.SHARED), Duration.ofMinutes(1))
                 .withPatience(BareClient.PATIENCE.dividedBy(2));
-        try (Lease _ = session.acquire(request)) {
+        try (Lease lease = session.acquire(request)) {
             for (int at = visit.offset; at < visit.offset + visit.lengthBytes; at++) {
                 int before = visit.writes ? table.compareAndExchange(at, 0, WRITER) : table.getAndIncrement(at);
                 assertThat(before).as("others at byte %d when %s was granted: readers, or -1 for a writer", at, visit)
                         .isBetween(0, visit.writes ? 0 : Integer.MAX_VALUE);
             }
             Thread.yield();
+            if (visit.upgrades && !visit.writes) {
+                upgrade(lease, visit, table);
+            }
             for (int at = visit.offset; at < visit.offset + visit.lengthBytes; at++) {
                 int before = visit.writes ? table.getAndIncrement(at) : table.getAndDecrement(at);
                 assertThat(before).as("what %s left at byte %d", visit, at).isBetween(visit.writes ? WRITER : 1,
                         visit.writes ? WRITER : Integer.MAX_VALUE);
             }
+        }
+    }
+
+    private void upgrade(Lease shared, Visit visit, AtomicIntegerArray table) {
+        try (Lease _ = shared.upgrade(shared.rights(), cluster.onTheWay(LeaseMode.EXCLUSIVE), Duration.ofMinutes(1),
+                BareClient.PATIENCE.dividedBy(2))) {
+            for (int at = visit.offset; at < visit.offset + visit.lengthBytes; at++) {
+                assertThat(table.compareAndExchange(at, 1, WRITER)).as("readers at byte %d when %s was upgraded", at, visit).isOne();
+            }
+            Thread.yield();
+            for (int at = visit.offset; at < visit.offset + visit.lengthBytes; at++) {
+                assertThat(table.getAndSet(at, 1)).as("what the upgrade of %s left at byte %d", visit, at).isEqualTo(WRITER);
+            }
+        } catch (UpgradeConflictException _) {
+            assertThat(shared.isLive()).as("the lease of the second upgrader").isTrue();
         }
     }
 

@@ -44,7 +44,8 @@ final class Fencing implements LeaseProperty<Fencing.Handover> {
     /// @param lengthBytes length of the range, and of each access that is no atomic; a multiple of 8
     /// @param verb what the old holder hammers with
     /// @param expires whether its lease expires; if not, it relinquishes it from another thread
-    record Handover(int lengthBytes, Verb verb, boolean expires, int termMicros) {
+    /// @param isUpgrade whether its lease is the upgrade of a shared one that it has given up since
+    record Handover(int lengthBytes, Verb verb, boolean expires, int termMicros, boolean isUpgrade) {
     }
 
     /// Handovers of up to 8 KiB, long enough to be caught in the middle of an access.
@@ -52,8 +53,8 @@ final class Fencing implements LeaseProperty<Fencing.Handover> {
         @Override
         public Arbitrary<Handover> get() {
             return Combinators.combine(Arbitraries.integers().between(1, BYTES_MAX / Long.BYTES).map(words -> words * Long.BYTES),
-                    Arbitraries.of(Verb.class), Arbitraries.of(true, false), Arbitraries.integers().between(50, 500))
-                    .as(Handover::new);
+                    Arbitraries.of(Verb.class), Arbitraries.of(true, false), Arbitraries.integers().between(50, 500),
+                    Arbitraries.of(false, true)).as(Handover::new);
         }
     }
 
@@ -79,7 +80,8 @@ final class Fencing implements LeaseProperty<Fencing.Handover> {
     @Override
     public void check(Handover handover) throws Exception {
         Duration term = handover.expires ? Duration.ofNanos(handover.termMicros * 1_000L) : LeaseCluster.FOR_EVER;
-        Granted lease = old.acquire(arena, handover.lengthBytes, Set.of(AccessRight.values()), LeaseMode.EXCLUSIVE, term);
+        Granted lease = handover.isUpgrade ? upgraded(handover, term)
+                : old.acquire(arena, handover.lengthBytes, Set.of(AccessRight.values()), LeaseMode.EXCLUSIVE, term);
         Hammer hammer = new Hammer(handover, old.key(lease));
         Future<?> hammering = cluster.threads().submit(hammer);
         Await.until(BareClient.PATIENCE, "the old holder has begun", () -> hammer.blows > 0 || hammering.isDone());
@@ -99,6 +101,13 @@ final class Fencing implements LeaseProperty<Fencing.Handover> {
         }
         assertThat(hammer.sawHeir).as("the old holder read what the heir wrote").isFalse();
         assertThat(hammer.last).as("how the old holder was stopped").isEqualTo(REM_ACCESS_ERR);
+    }
+
+    private Granted upgraded(Handover handover, Duration term) {
+        Granted base = old.acquire(arena, handover.lengthBytes, Set.of(AccessRight.READ), LeaseMode.SHARED, LeaseCluster.FOR_EVER);
+        Granted upgrade = old.upgrade(base, Set.of(AccessRight.values()), LeaseMode.EXCLUSIVE, term);
+        old.relinquish(base);
+        return upgrade;
     }
 
     private void takeOver(Handover handover, Granted inheritance, Hammer hammer, Future<?> hammering) {

@@ -2,7 +2,7 @@ package io.leasehold.lease.contract;
 
 import net.jqwik.api.PropertyDefaults;
 
-/// P1 to P13 on the local link at its worst, with clocks that run apart as far as they may.
+/// P1 to P14 on the local link at its worst, with clocks that run apart as far as they may.
 @PropertyDefaults(tries = 100)
 final class HostileLocalLeaseProperties implements LeaseContract {
     @Override

@@ -4,6 +4,7 @@ import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.LeaseMode;
 import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NodeOptions;
+import io.leasehold.lease.NodeSettings;
 import io.leasehold.lease.PackageAccess;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
@@ -45,7 +46,7 @@ public final class LeaseCluster implements AutoCloseable {
             Thread.ofPlatform().daemon().name("attack-", 0).factory());
     private final Deque<AutoCloseable> made = new ArrayDeque<>();
 
-    private LeaseCluster(Setting setting) {
+    private LeaseCluster(Setting setting, NodeSettings settings) {
         this.setting = setting;
         LongSupplier nodeClock = setting.nodeClock().apply(CLOCK);
         NodeOptions usual = NodeOptions.ofMemory(MEMORY_BYTES).withTerms(LONGEST_TERM, LONGEST_TERM)
@@ -53,11 +54,15 @@ public final class LeaseCluster implements AutoCloseable {
         NodeOptions options = setting.node().apply(usual.withDevice(setting.fabric().on(usual.device())));
         nodeDevice = setting.nodeDevice().apply(RdmaDevice.open(options.device()));
         clientDevice = openClientDevice();
-        node = MemoryNode.start(nodeDevice, options);
+        node = PackageAccess.start(nodeDevice, options, settings);
     }
 
     public static LeaseCluster start(Setting setting) {
-        return new LeaseCluster(setting);
+        return start(setting, NodeSettings.DEFAULTS);
+    }
+
+    static LeaseCluster start(Setting setting, NodeSettings settings) {
+        return new LeaseCluster(setting, settings);
     }
 
     /// The node.

@@ -7,9 +7,10 @@ import net.jqwik.api.Property;
 import net.jqwik.api.lifecycle.Lifespan;
 import net.jqwik.api.lifecycle.Store;
 
-/// The properties P1 to P13 that protection rests on, to be run on every fabric: a class that implements this names one.
+/// The properties P1 to P14 that protection rests on, to be run on every fabric: a class that implements this names one.
 ///
-/// That each property bites shows [LeaseMutationTest], and for P13 `IdentityTest`.
+/// That each property bites shows [LeaseMutationTest], for P13 `IdentityTest` and `SessionMemoryTest`, and for P14
+/// `UpgradeTest`.
 interface LeaseContract {
     /// What the properties are run on.
     Fabric fabric();
@@ -92,6 +93,16 @@ interface LeaseContract {
     @Property(tries = 50)
     default void p13_identity(@ForAll(supplier = Reuse.Steps.class) List<Reuse.Step> steps) throws Exception {
         shared(Reuse::new).check(steps);
+    }
+
+    @Property(tries = 50)
+    default void p13_identity_ofSessionMemory(@ForAll(supplier = Moves.Steps.class) List<Moves.Step> steps) throws Exception {
+        shared(Moves::new).check(steps);
+    }
+
+    @Property(tries = 100)
+    default void p14_upgrade(@ForAll(supplier = Upgrading.Scenes.class) Upgrading.Scene scene) throws Exception {
+        shared(Upgrading::new).check(scene);
     }
 
     /// The property with its cluster, made by the first try and closed after the last.

@@ -1,6 +1,6 @@
 package io.leasehold.lease.contract;
 
-/// One of the properties P1 to P13, on a cluster of its own that all tries share.
+/// One of the properties P1 to P14, on a cluster of its own that all tries share.
 ///
 /// What is random comes in as a value: jqwik shrinks it, and a test of the property itself draws it from a seed.
 ///

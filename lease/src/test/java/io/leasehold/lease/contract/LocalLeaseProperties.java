@@ -1,6 +1,6 @@
 package io.leasehold.lease.contract;
 
-/// P1 to P13 on the local link.
+/// P1 to P14 on the local link.
 final class LocalLeaseProperties implements LeaseContract {
     @Override
     public Fabric fabric() {

@@ -12,9 +12,11 @@ import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.LeaseMode;
 import io.leasehold.lease.LeaseRequest;
 import io.leasehold.lease.NodeCounts;
+import io.leasehold.lease.NodeSettings;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.OutOfBoundsException;
 import io.leasehold.lease.PackageAccess;
+import io.leasehold.lease.Placement;
 import io.leasehold.lease.RemoteAddress;
 import io.leasehold.lease.RemoteHeap;
 import io.leasehold.lease.Session;
@@ -48,6 +50,7 @@ final class NoLeak implements LeaseProperty<List<NoLeak.Life>> {
     private static final int NAMES = 3;
     private static final int NAMED_BYTES = 1024;
     private static final int BLOCK_BYTES = 4096;
+    private static final String POOL = "pool";
 
     private final Duration patience;
     private final LeaseCluster cluster;
@@ -58,7 +61,7 @@ final class NoLeak implements LeaseProperty<List<NoLeak.Life>> {
     /// What a session does.
     enum Deed {
         ACQUIRE, ACQUIRE_BRIEFLY, ACQUIRE_ALL, EXTEND, USE, RELINQUISH, RELINQUISH_LATER, ALLOCATE, FREE, NAME, FREE_NAME,
-        OPEN_HEAP, GROW_HEAP, RETIRE, LEASE_CHUNK, DESTROY_HEAP, FAULT
+        OPEN_HEAP, GROW_HEAP, RETIRE, LEASE_CHUNK, DESTROY_HEAP, FAULT, ALLOCATE_LEASED, ALLOCATE_POOLED, RESIZE, UPGRADE, COPY
     }
 
     /// A deed and what it is done to.
@@ -88,7 +91,8 @@ final class NoLeak implements LeaseProperty<List<NoLeak.Life>> {
     /// @param patience how long what sessions had may take to come back
     NoLeak(Setting setting, Duration patience) {
         this.patience = patience;
-        cluster = LeaseCluster.start(setting.withNode(options -> options.withTerms(options.maxTerm(), SESSION_TERM)));
+        cluster = LeaseCluster.start(setting.withNode(options -> options.withTerms(options.maxTerm(), SESSION_TERM)),
+                NodeSettings.builder().pool(POOL, BLOCK_BYTES, 2 * BLOCK_BYTES).build());
         before = cluster.node().counts();
         clientBefore = cluster.clientDevice().resources();
     }
@@ -225,6 +229,15 @@ final class NoLeak implements LeaseProperty<List<NoLeak.Life>> {
                         Set.of(AccessRight.READ), Duration.ofMillis(5), Duration.ofMinutes(1)));
                 case DESTROY_HEAP -> session.destroyHeap("heap-" + act.salt % NAMES);
                 case FAULT -> fault(act.salt);
+                case ALLOCATE_LEASED -> {
+                    leases.add(session.allocateLeased(BLOCK_BYTES + act.salt, Duration.ofMillis(1 + 100L * act.salt)));
+                    blocks.add(leases.getLast().address());
+                }
+                case ALLOCATE_POOLED -> blocks.add(session.allocate(BLOCK_BYTES - 9 + act.salt % 11, Placement.anywhere(), POOL));
+                case RESIZE -> blocks.set(blocks.size() - 1, session.resize(blocks.getLast(), BLOCK_BYTES - 50 + act.salt));
+                case UPGRADE -> leases.add(any(leases, act.salt).upgrade(Set.of(AccessRight.values()), LeaseMode.values()[act.salt % 3],
+                        Duration.ofMillis(1 + 100L * act.salt), Duration.ofNanos(act.salt * 10_000L)));
+                case COPY -> any(leases, act.salt).copyTo(0, any(leases, act.salt / 2), 0, 1);
             }
         }
 

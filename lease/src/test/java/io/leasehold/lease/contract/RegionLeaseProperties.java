@@ -2,7 +2,7 @@ package io.leasehold.lease.contract;
 
 import net.jqwik.api.PropertyDefaults;
 
-/// P1 to P13 on the local link, on a device without windows: leases rest on regions.
+/// P1 to P14 on the local link, on a device without windows: leases rest on regions.
 @PropertyDefaults(tries = 500)
 final class RegionLeaseProperties implements LeaseContract {
     @Override

@@ -2,7 +2,7 @@ package io.leasehold.lease.contract;
 
 import net.jqwik.api.PropertyDefaults;
 
-/// P1 to P13 over shared memory.
+/// P1 to P14 over shared memory.
 @PropertyDefaults(tries = 200)
 final class SharedMemoryLeaseProperties implements LeaseContract {
     @Override

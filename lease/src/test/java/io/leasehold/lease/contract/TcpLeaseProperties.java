@@ -2,7 +2,7 @@ package io.leasehold.lease.contract;
 
 import net.jqwik.api.PropertyDefaults;
 
-/// P1 to P13 over TCP.
+/// P1 to P14 over TCP.
 @PropertyDefaults(tries = 300)
 final class TcpLeaseProperties implements LeaseContract {
     @Override

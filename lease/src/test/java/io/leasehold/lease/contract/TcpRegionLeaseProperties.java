@@ -2,7 +2,7 @@ package io.leasehold.lease.contract;
 
 import net.jqwik.api.PropertyDefaults;
 
-/// P1 to P13 over TCP, with leases that rest on regions.
+/// P1 to P14 over TCP, with leases that rest on regions.
 @PropertyDefaults(tries = 100)
 final class TcpRegionLeaseProperties implements LeaseContract {
     @Override

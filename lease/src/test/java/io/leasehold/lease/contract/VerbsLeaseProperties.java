@@ -10,7 +10,7 @@ import net.jqwik.api.lifecycle.AddLifecycleHook;
 import net.jqwik.api.lifecycle.LifecycleContext;
 import net.jqwik.api.lifecycle.SkipExecutionHook;
 
-/// P1 to P13 on the RDMA device of this machine, with leases that rest on what the node chooses there; skipped, and the reason told,
+/// P1 to P14 on the RDMA device of this machine, with leases that rest on what the node chooses there; skipped, and the reason told,
 /// where there is none.
 @Tag("rdma")
 @AddLifecycleHook(VerbsLeaseProperties.WithoutDevice.class)

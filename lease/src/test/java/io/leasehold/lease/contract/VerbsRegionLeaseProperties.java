@@ -4,7 +4,7 @@ import net.jqwik.api.PropertyDefaults;
 import net.jqwik.api.Tag;
 import net.jqwik.api.lifecycle.AddLifecycleHook;
 
-/// P1 to P13 on the RDMA device of this machine, with leases that rest on regions whatever the device has.
+/// P1 to P14 on the RDMA device of this machine, with leases that rest on regions whatever the device has.
 @Tag("rdma")
 @AddLifecycleHook(VerbsLeaseProperties.WithoutDevice.class)
 @PropertyDefaults(tries = 25)

@@ -6,10 +6,13 @@ import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.AccessRight;
+import io.leasehold.lease.Lease;
 import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NamedMemory;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.NodeOptions;
+import io.leasehold.lease.Placement;
+import io.leasehold.lease.RemoteAddress;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.rdma.Link;
@@ -92,6 +95,24 @@ final class CrossVersionTest {
             assertThatThrownBy(() -> stale.remove(1)).isInstanceOf(NoSuchNameException.class);
             assertThatThrownBy(() -> session.acquireWrite(page, Duration.ofSeconds(1))).isInstanceOf(NoSuchNameException.class);
             assertThat(successor).isEqualTo(Map.of(1, 2));
+        }
+    }
+
+    @Test
+    void newerLeaseOperationsFallBackOrFailClearly_atAReleasedNode() throws Exception {
+        Duration term = Duration.ofSeconds(30);
+        try (Nodes nodes = Nodes.start(List.of(Nodes.Version.RELEASED)); Client client = new Client(Link.TCP, nodes.addresses())) {
+            Session session = client.session();
+            Lease lease = session.allocateLeased(16, term);
+            lease.fetchAndAdd(0, 7);
+            lease.copyTo(0, lease, 8, 8);
+            assertThatThrownBy(() -> lease.upgrade(term)).isInstanceOf(UnsupportedOperationException.class);
+            assertThatThrownBy(() -> session.allocate(8, Placement.anywhere(), "pages")).isInstanceOf(UnsupportedOperationException.class);
+
+            RemoteAddress moved = session.resize(lease.address(), 4096);
+
+            assertThat(session.acquireWrite(moved, 4096, term).fetchAndAdd(8, 0)).isEqualTo(7);
+            assertThat(session.report().memory().sessionBytes()).isEqualTo(4096);
         }
     }
 

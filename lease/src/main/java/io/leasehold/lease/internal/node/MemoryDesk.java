@@ -18,11 +18,14 @@ import io.leasehold.lease.internal.node.memory.Allocation.Use;
 import io.leasehold.lease.internal.node.memory.FreeRanges.Span;
 import io.leasehold.lease.internal.node.memory.NodeHeap;
 import io.leasehold.lease.internal.node.memory.NodeMemory;
+import io.leasehold.lease.internal.node.memory.Pool;
 import io.leasehold.lease.internal.protocol.AccessBits;
 import io.leasehold.lease.internal.protocol.ControlMessage.Acquire;
 import io.leasehold.lease.internal.protocol.ControlMessage.Allocate;
 import io.leasehold.lease.internal.protocol.ControlMessage.AllocateAs;
 import io.leasehold.lease.internal.protocol.ControlMessage.AllocateExtent;
+import io.leasehold.lease.internal.protocol.ControlMessage.AllocateLeased;
+import io.leasehold.lease.internal.protocol.ControlMessage.AllocatePooled;
 import io.leasehold.lease.internal.protocol.ControlMessage.Allocated;
 import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeap;
 import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeapById;
@@ -43,6 +46,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Reply;
 import io.leasehold.lease.internal.protocol.ControlMessage.Request;
 import io.leasehold.lease.internal.protocol.ControlMessage.Retire;
 import io.leasehold.lease.internal.protocol.ControlMessage.RetireAs;
+import io.leasehold.lease.internal.protocol.ControlMessage.Upgrade;
 import io.leasehold.lease.internal.protocol.RefusedException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -158,6 +162,25 @@ public final class MemoryDesk {
         return wanted;
     }
 
+    /// The lease that `upgrade` asks for, if the session may have it. The rules are those for any lease.
+    LeaseDemand.Wanted upgradeOf(NodeSession session, Upgrade upgrade) throws RefusedException {
+        NodeLease base = session.leases.get(upgrade.lease());
+        if (base == null || !base.mayLiveOn()) {
+            throw new RefusedException(Reason.LEASE_ENDED, "the session has no lease " + upgrade.lease() + ", or that has ended");
+        }
+        LeaseTerms held = base.terms;
+        boolean isModeUpgrade = held.mode() == LeaseMode.SHARED && upgrade.mode() == LeaseMode.EXCLUSIVE;
+        if ((held.access() & ~upgrade.access()) != 0 || (upgrade.mode() != held.mode() && !isModeUpgrade)) {
+            throw bad("an upgrade keeps all rights of its lease, and keeps its mode or goes from SHARED to EXCLUSIVE");
+        }
+        Acquire acquire = new Acquire(held.offset(), held.lengthBytes(), upgrade.access(), upgrade.mode(), upgrade.termNanos(), 1,
+                held.lifeNanos(), upgrade.patienceNanos(), false);
+        checkForm(acquire, held.offset(), held.lengthBytes());
+        checkHeapRule(base.space, acquire);
+        permissions.checkMayLease(session, base.space.use().target(), acquire);
+        return new LeaseDemand.Wanted(base.space, held.upgraded(upgrade.access(), upgrade.mode(), upgrade.termNanos()), base);
+    }
+
     /// Notes that a session uses a heap without a writer, if `allocation` is one.
     private void addUnregistered(NodeSession session, long allocation, boolean writes) {
         NodeHeap heap = heaps.get(allocation);
@@ -270,14 +293,70 @@ public final class MemoryDesk {
     // ---- memory of a session
 
     Reply allocate(NodeSession session, Allocate request) throws RefusedException {
+        return allocate(session, "", request.bytes());
+    }
+
+    /// @param hint the pool; empty for general memory
+    Reply allocate(NodeSession session, String hint, long bytes) throws RefusedException {
+        Allocation space = takeFor(session, hint, bytes);
+        session.memory.put(space.offset(), space);
+        return new Allocated(space.offset(), space.lengthBytes());
+    }
+
+    /// Allocates memory for the lease that `request` asks for. The caller must [settle][#settle] it. Until then it is not the session's,
+    /// so no other request can lease it or free it.
+    LeaseDemand.Wanted allocateLeased(NodeSession session, AllocateLeased request) throws RefusedException {
+        Acquire acquire = request.acquire();
+        if (acquire.offset() != 0 || acquire.wholeChunk()) {
+            throw bad("the lease of an allocation covers exactly that allocation");
+        }
+        checkForm(acquire, 0, acquire.lengthBytes());
+        permissions.checkMayLease(session, new Use.OfSession(session.id).target(), acquire);
+        Allocation space = takeFor(session, request.hint(), acquire.lengthBytes());
+        try {
+            return new LeaseDemand.Wanted(space, termsOf(acquire, space, space.offset(), space.lengthBytes()));
+        } catch (RefusedException e) {
+            free(space);
+            throw e;
+        }
+    }
+
+    /// Gives the session the memory of [#allocateLeased] if its lease was granted, and frees it otherwise.
+    void settle(NodeSession session, Allocation space, boolean isGranted) {
+        if (isGranted) {
+            session.memory.put(space.offset(), space);
+        } else {
+            free(space);
+        }
+    }
+
+    private Allocation takeFor(NodeSession session, String hint, long bytes) throws RefusedException {
         permissions.checkMayChange(session, AccessPolicy.Kind.SESSION, "");
-        if (session.memory.size() == NodeSession.ALLOCATIONS_MAX) {
+        if (session.memory.size() >= NodeSession.ALLOCATIONS_MAX) {
             throw new RefusedException(Reason.OUT_OF_MEMORY, "the session has " + NodeSession.ALLOCATIONS_MAX
                     + " allocations; allocate larger ones and divide them");
         }
-        Allocation space = take(request.bytes(), new Use.OfSession(session.id), session.account);
-        session.memory.put(space.offset(), space);
-        return new Allocated(space.offset(), space.lengthBytes());
+        Use use = new Use.OfSession(session.id);
+        return hint.isEmpty() ? take(bytes, use, session.account) : takeBlock(hint, bytes, use, session.account);
+    }
+
+    private Allocation takeBlock(String hint, long bytes, Use use, Account account) throws RefusedException {
+        Pool pool = memory.pools().get(hint);
+        if (pool == null) {
+            throw new RefusedException(Reason.NO_SUCH_NAME, "the node has no pool '" + hint + "'; start it with --pools, or choose one of "
+                    + memory.pools().keySet());
+        }
+        long blockBytes = pool.size().blockBytes();
+        if (bytes < 1 || bytes > blockBytes) {
+            throw bad(bytes + " bytes were asked for; pool '" + hint + "' allocates 1 to " + blockBytes);
+        }
+        Allocation space = memory.allocate(pool, bytes, use, account);
+        if (space == null) {
+            throw new RefusedException(Reason.OUT_OF_MEMORY, blockBytes > account.roomBytes()
+                    ? "a block of " + blockBytes + " bytes was asked for; " + account.describe()
+                    : "all " + pool.size().totalBytes() / blockBytes + " blocks of pool '" + hint + "' are in use");
+        }
+        return space;
     }
 
     Reply free(NodeSession session, Free request) throws RefusedException {
@@ -536,6 +615,8 @@ public final class MemoryDesk {
     long bytesWanted(Request request) {
         long bytes = switch (request) {
             case Allocate allocate -> allocate.bytes();
+            case AllocatePooled pooled -> pooled.hint().isEmpty() ? pooled.bytes() : 0;
+            case AllocateLeased leased -> leased.hint().isEmpty() ? leased.acquire().lengthBytes() : 0;
             case OpenNamed open -> open.create() && !named.containsKey(open.name()) ? open.bytes() : 0;
             case Identify(OpenNamed open) -> bytesWanted(open);
             case OpenHeap open -> open.create() && !heapsByName.containsKey(open.name()) ? open.rootBytes() : 0;
@@ -543,6 +624,15 @@ public final class MemoryDesk {
             default -> 0;
         };
         return bytes > memory.bytes() ? 0 : Math.max(0, bytes);
+    }
+
+    /// The pool of which a request asks for a block.
+    @Nullable Pool poolWanted(Request request) {
+        return switch (request) {
+            case AllocatePooled pooled -> memory.pools().get(pooled.hint());
+            case AllocateLeased leased -> memory.pools().get(leased.hint());
+            default -> null;
+        };
     }
 
     @Nullable NodeHeap findHeap(long id) {

@@ -6,6 +6,7 @@ import io.leasehold.lease.internal.node.grant.Permissions;
 import io.leasehold.lease.internal.node.memory.Allocation;
 import io.leasehold.lease.internal.node.memory.NodeHeap;
 import io.leasehold.lease.internal.node.memory.NodeMemory;
+import io.leasehold.lease.internal.node.memory.Pool;
 import io.leasehold.lease.internal.protocol.ControlMessage.Acquire;
 import io.leasehold.lease.internal.protocol.ControlMessage.AllocateExtent;
 import io.leasehold.lease.internal.protocol.ControlMessage.Request;
@@ -130,6 +131,10 @@ final class MemoryWaits {
     /// Whether a request asks for memory that is free, but neither reclaimed nor zeroed yet, so that it is served after some steps of
     /// [MemoryDesk#tidy]; or held up by leases that are about to end.
     boolean mustWait(Request request) {
+        Pool pool = desk.poolWanted(request);
+        if (pool != null) {
+            return pool.awaitsZeroing();
+        }
         if (!lacks(request)) {
             return false;
         }

@@ -15,6 +15,7 @@ import io.leasehold.lease.internal.node.grant.LeaseRegister;
 import io.leasehold.lease.internal.node.grant.NodeSession;
 import io.leasehold.lease.internal.node.memory.Allocation;
 import io.leasehold.lease.internal.node.memory.NodeMemory;
+import io.leasehold.lease.internal.node.memory.PoolSize;
 import io.leasehold.lease.internal.protocol.ControlMessage.Failed;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
 import io.leasehold.lease.internal.time.TimingWheel;
@@ -60,15 +61,16 @@ public final class NodeControl implements ControlLoop.Turns {
 
     /// @param epoch a number that no other run of this node has; not 0
     /// @param chance unknown to clients
-    public NodeControl(NodeOptions options, long epoch, RandomGenerator chance, NodeFabric fabric, @Nullable CallProvider replication) {
+    public NodeControl(NodeOptions options, List<PoolSize> pools, long epoch, RandomGenerator chance, NodeFabric fabric,
+            @Nullable CallProvider replication) {
         this.epoch = epoch;
         this.fabric = fabric;
         clock = options.clock();
         wheel = new TimingWheel<>(clock.getAsLong());
         leases = new LeaseRegister(options, wheel, chance);
         // Sessions need memory, and memory that is freed needs sessions: the one reference that goes backwards.
-        memory = new MemoryDesk(options, new NodeMemory(fabric.memory(), chance), new CallTargets(fabric.memory()), fabric.leaseBytesMax(),
-                this::evict, this::letExpire);
+        memory = new MemoryDesk(options, new NodeMemory(fabric.memory(), pools, chance), new CallTargets(fabric.memory()),
+                fabric.leaseBytesMax(), this::evict, this::letExpire);
         Leftovers leftovers = new Leftovers(wheel, clock);
         commit = new LeaseCommit(options, leases, fabric, leftovers, memory::leaseEnded);
         NodeCalls calls = new NodeCalls(options, fabric, replication, memory::permitCalls, this::tell, closer);

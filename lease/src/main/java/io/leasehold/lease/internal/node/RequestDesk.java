@@ -3,6 +3,7 @@ package io.leasehold.lease.internal.node;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.internal.node.fabric.Backing;
 import io.leasehold.lease.internal.node.grant.ControlConnection;
+import io.leasehold.lease.internal.node.grant.LeaseDemand;
 import io.leasehold.lease.internal.node.grant.LeaseRegister;
 import io.leasehold.lease.internal.node.grant.NodeLease;
 import io.leasehold.lease.internal.node.grant.NodeSession;
@@ -15,6 +16,8 @@ import io.leasehold.lease.internal.protocol.ControlMessage.AddWriter;
 import io.leasehold.lease.internal.protocol.ControlMessage.Allocate;
 import io.leasehold.lease.internal.protocol.ControlMessage.AllocateAs;
 import io.leasehold.lease.internal.protocol.ControlMessage.AllocateExtent;
+import io.leasehold.lease.internal.protocol.ControlMessage.AllocateLeased;
+import io.leasehold.lease.internal.protocol.ControlMessage.AllocatePooled;
 import io.leasehold.lease.internal.protocol.ControlMessage.Beat;
 import io.leasehold.lease.internal.protocol.ControlMessage.BeatReply;
 import io.leasehold.lease.internal.protocol.ControlMessage.BeginSweep;
@@ -49,6 +52,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Request;
 import io.leasehold.lease.internal.protocol.ControlMessage.Retire;
 import io.leasehold.lease.internal.protocol.ControlMessage.RetireAs;
 import io.leasehold.lease.internal.protocol.ControlMessage.Unprotect;
+import io.leasehold.lease.internal.protocol.ControlMessage.Upgrade;
 import io.leasehold.lease.internal.protocol.RefusedException;
 import java.lang.System.Logger.Level;
 import java.util.ArrayDeque;
@@ -147,6 +151,7 @@ final class RequestDesk {
             case Acquire acquire -> acquire(session, requestId, OptionalLong.empty(), acquire, List.of());
             case AcquireAll(Acquire first, List<Range> others) -> acquire(session, requestId, OptionalLong.empty(), first, others);
             case AcquireIn in -> acquire(session, requestId, OptionalLong.of(in.allocation()), in.first(), in.others());
+            case Upgrade upgrade -> upgrade(session, requestId, upgrade);
             case Relinquish relinquish -> relinquish(session, requestId, relinquish);
             case Goodbye() -> {
                 session.answer(requestId, new Done());
@@ -171,6 +176,14 @@ final class RequestDesk {
         memory.waits().makeRoom(session, request);
         if (memory.waits().mustWait(request)) {
             waiting.add(new Waiting(session, requestId, request, memory.waits().horizon(request)));
+        } else {
+            serveNow(session, requestId, request);
+        }
+    }
+
+    private void serveNow(NodeSession session, long requestId, Request request) {
+        if (request instanceof AllocateLeased leased) {
+            allocateLeased(session, requestId, leased);
         } else {
             session.answer(requestId, answer(session, request));
         }
@@ -198,7 +211,7 @@ final class RequestDesk {
             if (memory.waits().mustWait(next.request, next.until)) {
                 waiting.addLast(next);
             } else {
-                next.session.answer(next.requestId, answer(next.session, next.request));
+                serveNow(next.session, next.requestId, next.request);
             }
         }
         return !waiting.isEmpty();
@@ -206,16 +219,45 @@ final class RequestDesk {
 
     private void acquire(NodeSession session, long requestId, OptionalLong allocation, Acquire request, List<Range> others) {
         try {
-            if (session.generation == 0 && session.asked == null) {
-                throw new RefusedException(Reason.BAD_REQUEST, "the session has never activated a data queue pair");
-            }
-            Quotas.checkMoreLeases(session, 1 + others.size(), sessions.all());
+            checkMoreLeases(session, 1 + others.size());
             leases.request(session, requestId, memory.wanted(session, allocation, request, others),
-                    Math.min(request.patienceNanos(), PATIENCE_MAX_NANOS));
+                    Math.min(request.patienceNanos(), PATIENCE_MAX_NANOS), LeaseDemand.Outcome.IGNORED);
         } catch (RefusedException e) {
-            leases.activity().refused(e.reply().reason(), e.reply().detail());
-            session.answer(requestId, e.reply());
+            refuseLease(session, requestId, e);
         }
+    }
+
+    private void upgrade(NodeSession session, long requestId, Upgrade request) {
+        try {
+            checkMoreLeases(session, 1);
+            leases.request(session, requestId, List.of(memory.upgradeOf(session, request)),
+                    Math.min(request.patienceNanos(), PATIENCE_MAX_NANOS), LeaseDemand.Outcome.IGNORED);
+        } catch (RefusedException e) {
+            refuseLease(session, requestId, e);
+        }
+    }
+
+    private void allocateLeased(NodeSession session, long requestId, AllocateLeased request) {
+        try {
+            checkMoreLeases(session, 1);
+            LeaseDemand.Wanted wanted = memory.allocateLeased(session, request);
+            // Nobody holds a lease on new memory, so there is nothing to wait for.
+            leases.request(session, requestId, List.of(wanted), 0, isGranted -> memory.settle(session, wanted.space(), isGranted));
+        } catch (RefusedException e) {
+            refuseLease(session, requestId, e);
+        }
+    }
+
+    private void checkMoreLeases(NodeSession session, int count) throws RefusedException {
+        if (session.generation == 0 && session.asked == null) {
+            throw new RefusedException(Reason.BAD_REQUEST, "the session has never activated a data queue pair");
+        }
+        Quotas.checkMoreLeases(session, count, sessions.all());
+    }
+
+    private void refuseLease(NodeSession session, long requestId, RefusedException refusal) {
+        leases.activity().refused(refusal.reply().reason(), refusal.reply().detail());
+        session.answer(requestId, refusal.reply());
     }
 
     private void relinquish(NodeSession session, long requestId, Relinquish request) {
@@ -247,6 +289,7 @@ final class RequestDesk {
             return switch (request) {
                 case MoreKeys more -> sessions.moreKeys(session, more);
                 case Allocate allocate -> memory.allocate(session, allocate);
+                case AllocatePooled(String hint, long bytes) -> memory.allocate(session, hint, bytes);
                 case Free free -> memory.free(session, free);
                 case OpenNamed open -> memory.openWithoutIdentity(session, open);
                 case FreeNamed free -> memory.freeNamed(session, free);
@@ -269,7 +312,7 @@ final class RequestDesk {
                 case Unprotect _ -> unprotect(session);
                 case Report _ -> new Reported(reports.report());
                 case Hello _, Beat _, Activate _, Acquire _, AcquireAll _, AcquireIn _, Relinquish _, Goodbye _, PollNotices _,
-                        AllocateAs _, RetireAs _ ->
+                        AllocateAs _, RetireAs _, AllocateLeased _, Upgrade _ ->
                     throw new IllegalArgumentException(request + " is not served here");
             };
         } catch (RefusedException e) {

@@ -14,6 +14,8 @@ import io.leasehold.lease.internal.protocol.ControlMessage.AddWriter;
 import io.leasehold.lease.internal.protocol.ControlMessage.Allocate;
 import io.leasehold.lease.internal.protocol.ControlMessage.AllocateAs;
 import io.leasehold.lease.internal.protocol.ControlMessage.AllocateExtent;
+import io.leasehold.lease.internal.protocol.ControlMessage.AllocateLeased;
+import io.leasehold.lease.internal.protocol.ControlMessage.AllocatePooled;
 import io.leasehold.lease.internal.protocol.ControlMessage.Allocated;
 import io.leasehold.lease.internal.protocol.ControlMessage.Beat;
 import io.leasehold.lease.internal.protocol.ControlMessage.BeatReply;
@@ -61,6 +63,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.SweepBegun;
 import io.leasehold.lease.internal.protocol.ControlMessage.SweepEnd;
 import io.leasehold.lease.internal.protocol.ControlMessage.Unprotect;
 import io.leasehold.lease.internal.protocol.ControlMessage.Unprotected;
+import io.leasehold.lease.internal.protocol.ControlMessage.Upgrade;
 import io.leasehold.lease.internal.protocol.ControlMessage.Welcome;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
@@ -99,7 +102,7 @@ import java.util.UUID;
 /// | 14 | DestroyHeap | 142 | Notices |
 /// | 15 | Unprotect | 143 | SweepBegun |
 /// | 16 | Goodbye | 144 | Count |
-/// | 17 | RenameNamed | | |
+/// | 17 | RenameNamed | 145 | Names |
 /// | 18 | Report | | |
 /// | 19 | AcquireAll | | |
 /// | 20 | AcquireIn | | |
@@ -116,6 +119,10 @@ import java.util.UUID;
 /// | 31 | RecallWriters | | |
 /// | 32 | MarkLive | | |
 /// | 33 | EndSweep | | |
+/// | 34 | ListNames | | |
+/// | 35 | AllocatePooled | | |
+/// | 36 | AllocateLeased | | |
+/// | 37 | Upgrade | | |
 ///
 /// A node drops the connection at an unknown opcode, so a client sends requests from 20 on only if the node offers their [Feature].
 public final class ControlCodec {
@@ -242,6 +249,9 @@ public final class ControlCodec {
             case MarkLive _ -> Opcode.MARK_LIVE;
             case EndSweep _ -> Opcode.END_SWEEP;
             case ListNames _ -> Opcode.LIST_NAMES;
+            case AllocatePooled _ -> Opcode.ALLOCATE_POOLED;
+            case AllocateLeased _ -> Opcode.ALLOCATE_LEASED;
+            case Upgrade _ -> Opcode.UPGRADE;
             case Welcome _ -> Opcode.WELCOME;
             case Keys _ -> Opcode.KEYS;
             case Granted _ -> Opcode.GRANTED;
@@ -309,6 +319,10 @@ public final class ControlCodec {
             case MarkLive(long heap, long sweep, List<Range> ranges) -> writeRanges(ranges, RANGES_MAX, writer.u64(heap).u64(sweep));
             case EndSweep(long heap, long sweep, SweepEnd end) -> writer.u64(heap).u64(sweep).u8(WireCode.of(end));
             case ListNames(long after) -> writer.u64(after);
+            case AllocatePooled(String hint, long bytes) -> writer.text(hint, NAME_BYTES_MAX).u64(bytes);
+            case AllocateLeased(String hint, Acquire acquire) -> writeAcquire(acquire, writer.text(hint, NAME_BYTES_MAX));
+            case Upgrade(long lease, int access, LeaseMode mode, long term, long patience) ->
+                writer.u64(lease).u32(access).u8(WireCode.of(mode)).u64(term).u64(patience);
         }
     }
 
@@ -440,6 +454,9 @@ public final class ControlCodec {
             case Opcode.ALLOCATE_AS -> new AllocateAs(in.u64(), in.bool(), (AllocateExtent) readRequest(Opcode.ALLOCATE_EXTENT, in));
             case Opcode.RETIRE_AS -> new RetireAs(in.u64(), (Retire) readRequest(Opcode.RETIRE, in));
             case Opcode.LIST_NAMES -> new ListNames(in.u64());
+            case Opcode.ALLOCATE_POOLED -> new AllocatePooled(in.text(NAME_BYTES_MAX), in.u64());
+            case Opcode.ALLOCATE_LEASED -> new AllocateLeased(in.text(NAME_BYTES_MAX), readAcquire(in));
+            case Opcode.UPGRADE -> new Upgrade(in.u64(), in.u32(), in.oneOf(LeaseMode.values(), WireCode::of), in.u64(), in.u64());
             case Opcode.COUNT_UNREGISTERED -> new CountUnregistered(in.u64());
             case Opcode.BEGIN_SWEEP -> new BeginSweep(in.u64(), in.bool());
             case Opcode.RECALL_WRITERS -> new RecallWriters(in.u64(), in.u64(), in.bool());
@@ -557,6 +574,9 @@ public final class ControlCodec {
         static final int MARK_LIVE = 32;
         static final int END_SWEEP = 33;
         static final int LIST_NAMES = 34;
+        static final int ALLOCATE_POOLED = 35;
+        static final int ALLOCATE_LEASED = 36;
+        static final int UPGRADE = 37;
 
         static final int FIRST_REPLY = 128;
         static final int WELCOME = 129;

@@ -90,6 +90,13 @@ public sealed interface ControlMessage {
     record OtherGrant(long lease, int key, int word, int era, long beginNanos) {
     }
 
+    /// Asks for a second lease on the range of the session's lease `lease`, with at least its rights, and in its mode or, from SHARED, in
+    /// EXCLUSIVE. The response is a [Granted] with the begin, the unit and the longest life of `lease`. Needs [Feature#UPGRADE].
+    ///
+    /// @param termNanos from the grant to the first deadline
+    record Upgrade(long lease, int access, LeaseMode mode, long termNanos, long patienceNanos) implements Request {
+    }
+
     /// Ends leases. Ids that are unknown or have ended are passed over.
     record Relinquish(List<Long> leases) implements Request {
     }
@@ -108,6 +115,17 @@ public sealed interface ControlMessage {
 
     /// Allocates zeroed memory that lives as long as the session.
     record Allocate(long bytes) implements Request {
+    }
+
+    /// As [Allocate], for one block of the pool that `hint` names. Needs [Feature#ALLOCATION].
+    record AllocatePooled(String hint, long bytes) implements Request {
+    }
+
+    /// Allocates the length of `acquire` and leases all of it, or does neither. The response is a [Granted]. Needs [Feature#ALLOCATION].
+    ///
+    /// @param hint the pool; empty for the node's general memory
+    /// @param acquire its offset is 0
+    record AllocateLeased(String hint, Acquire acquire) implements Request {
     }
 
     /// Frees what [Allocate] allocated at `offset`, after ending the session's leases on it.
@@ -305,6 +323,10 @@ public sealed interface ControlMessage {
         /// `NodeUnavailableException`: the node is closing, was started anew, or could not bind.
         UNAVAILABLE,
         /// [IllegalArgumentException]: the request makes no sense; a fault of the client.
-        BAD_REQUEST
+        BAD_REQUEST,
+        /// `LeaseExpiredException`: the lease of an [Upgrade] has ended. Only that request gets this reason, or the next.
+        LEASE_ENDED,
+        /// `UpgradeConflictException`.
+        UPGRADE_CONFLICT
     }
 }

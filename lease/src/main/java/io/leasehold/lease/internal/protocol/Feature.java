@@ -18,7 +18,13 @@ public enum Feature {
     /// The node is durable, and serves the calls of replicated structures.
     REPLICATION(3),
     /// The node lists its names.
-    LISTING(4);
+    LISTING(4),
+    /// The node allocates from pools, and allocates and leases in one request.
+    ALLOCATION(5),
+    /// The node upgrades leases.
+    UPGRADE(6),
+    /// The node serves the call [LeaseCopy].
+    COPY(7);
 
     private final int bit;
 

@@ -62,6 +62,8 @@ final class WireCode {
             case SESSION_ENDED -> 8;
             case UNAVAILABLE -> 9;
             case BAD_REQUEST -> 10;
+            case LEASE_ENDED -> 11;
+            case UPGRADE_CONFLICT -> 12;
         };
     }
 }

@@ -1,6 +1,7 @@
 package io.leasehold.lease.internal.protocol;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasehold.lease.internal.protocol.CallFrame.Aborted;
 import io.leasehold.lease.internal.protocol.CallFrame.Cancel;
@@ -70,6 +71,18 @@ final class RecordedCallProtocolTest {
         assertThat(AwaitChange.decode(recorded)).isEqualTo(request);
         assertThat(AwaitChange.encodeResponse(false)).isEqualTo(bytes("00"));
         assertThat(AwaitChange.encodeResponse(true)).isEqualTo(bytes("01"));
+    }
+
+    @Test
+    void aCopyKeepsItsBytes() throws MalformedMessageException {
+        byte[] recorded = bytes("0100000000000000 0200000000000000 0300000000000000 0400000000000000 0000010000000000");
+        LeaseCopy copy = new LeaseCopy(1, 2, 3, 4, 65_536);
+
+        assertThat(LeaseCopy.PROVIDER).isEqualTo("leasehold.copy");
+        assertThat(Feature.decode(bytes("80"))).containsExactly(Feature.COPY);
+        assertThat(copy.encode()).isEqualTo(recorded);
+        assertThat(LeaseCopy.decode(recorded)).isEqualTo(copy);
+        assertThatThrownBy(() -> LeaseCopy.decode(new LeaseCopy(1, 2, 3, 4, 65_537).encode())).hasMessageContaining("at most 65536");
     }
 
     @ParameterizedTest

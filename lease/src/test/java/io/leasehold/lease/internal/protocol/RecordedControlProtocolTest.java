@@ -17,6 +17,8 @@ import io.leasehold.lease.internal.protocol.ControlMessage.AddWriter;
 import io.leasehold.lease.internal.protocol.ControlMessage.Allocate;
 import io.leasehold.lease.internal.protocol.ControlMessage.AllocateAs;
 import io.leasehold.lease.internal.protocol.ControlMessage.AllocateExtent;
+import io.leasehold.lease.internal.protocol.ControlMessage.AllocateLeased;
+import io.leasehold.lease.internal.protocol.ControlMessage.AllocatePooled;
 import io.leasehold.lease.internal.protocol.ControlMessage.Allocated;
 import io.leasehold.lease.internal.protocol.ControlMessage.Beat;
 import io.leasehold.lease.internal.protocol.ControlMessage.BeatReply;
@@ -64,6 +66,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.SweepBegun;
 import io.leasehold.lease.internal.protocol.ControlMessage.SweepEnd;
 import io.leasehold.lease.internal.protocol.ControlMessage.Unprotect;
 import io.leasehold.lease.internal.protocol.ControlMessage.Unprotected;
+import io.leasehold.lease.internal.protocol.ControlMessage.Upgrade;
 import io.leasehold.lease.internal.protocol.ControlMessage.Welcome;
 import java.lang.foreign.MemorySegment;
 import java.util.HexFormat;
@@ -212,6 +215,21 @@ final class RecordedControlProtocolTest {
         assertRecorded(new Names(List.of(), 0), "044c91001a000000080706050403020100000000000000000000");
         assertRecorded(new Names(List.of(new NameEntry(Kind.HEAP, "a", 1), new NameEntry(Kind.NAMED, "ë", 2)), 3),
                 "044c91003300000008070605040302010200010100610100000000000000000200c3ab02000000000000000300000000000000");
+    }
+
+    /// These are newer than the release.
+    @Test
+    void theMessagesOfAllocationAndUpgradeKeepTheirBytes() throws MalformedMessageException {
+        assertRecorded(new AllocatePooled("a", 2), "044c23001b00000008070605040302010100610200000000000000");
+        assertRecorded(new AllocateLeased("a", acquire(AccessRight.READ, LeaseMode.SHARED, false)),
+                "044c240045000000080706050403020101006101000000000000000200000000000000040000000003000000000000000400000005000000"
+                + "00000000060000000000000000");
+        assertRecorded(new Upgrade(1, 2, LeaseMode.EXCLUSIVE, 3, 4),
+                "044c25002d00000008070605040302010100000000000000020000000103000000000000000400000000000000");
+        assertRecorded(new Failed(Reason.LEASE_ENDED, "why"), "044c8a001600000008070605040302010b0300776879");
+        assertRecorded(new Failed(Reason.UPGRADE_CONFLICT, "why"), "044c8a001600000008070605040302010c0300776879");
+        assertThat(Feature.decode(new byte[] {0x20})).containsExactly(Feature.ALLOCATION);
+        assertThat(Feature.decode(new byte[] {0x40})).containsExactly(Feature.UPGRADE);
     }
 
     @Test

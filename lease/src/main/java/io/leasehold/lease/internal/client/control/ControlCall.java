@@ -6,6 +6,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.AcquireIn;
 import io.leasehold.lease.internal.protocol.ControlMessage.Allocate;
 import io.leasehold.lease.internal.protocol.ControlMessage.AllocateAs;
 import io.leasehold.lease.internal.protocol.ControlMessage.AllocateExtent;
+import io.leasehold.lease.internal.protocol.ControlMessage.AllocatePooled;
 import io.leasehold.lease.internal.protocol.ControlMessage.Beat;
 import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeap;
 import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeapById;
@@ -23,6 +24,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Reply;
 import io.leasehold.lease.internal.protocol.ControlMessage.Request;
 import io.leasehold.lease.internal.protocol.ControlMessage.Retire;
 import io.leasehold.lease.internal.protocol.ControlMessage.RetireAs;
+import io.leasehold.lease.internal.protocol.ControlMessage.Upgrade;
 import io.leasehold.lease.internal.time.SystemClock;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;
@@ -89,6 +91,7 @@ public final class ControlCall {
             case Acquire acquire -> acquire.patienceNanos();
             case AcquireAll all -> all.first().patienceNanos();
             case AcquireIn in -> in.first().patienceNanos();
+            case Upgrade upgrade -> upgrade.patienceNanos();
             default -> 0;
         };
     }
@@ -104,6 +107,7 @@ public final class ControlCall {
             case Acquire acquire -> acquire.withPatience(left);
             case AcquireAll(Acquire first, List<Range> others) -> new AcquireAll(first.withPatience(left), others);
             case AcquireIn in -> new AcquireIn(in.allocation(), in.first().withPatience(left), in.others());
+            case Upgrade upgrade -> new Upgrade(upgrade.lease(), upgrade.access(), upgrade.mode(), upgrade.termNanos(), left);
             default -> request;
         };
     }
@@ -121,7 +125,7 @@ public final class ControlCall {
     boolean isInDoubt() {
         return sent && switch (request) {
             case Allocate _, AllocateExtent _, Free _, FreeNamed _, RenameNamed _, Retire _, DestroyHeap _ -> true;
-            case ReplaceNamed _, DestroyHeapById _, AllocateAs _, RetireAs _ -> true;
+            case ReplaceNamed _, DestroyHeapById _, AllocateAs _, RetireAs _, AllocatePooled _ -> true;
             case Identify(OpenNamed open) -> open.create();
             case OpenNamed open -> open.create();
             case OpenHeap open -> open.create();

@@ -2,6 +2,7 @@ package io.leasehold.lease.internal.client.control;
 
 import io.leasehold.lease.internal.protocol.ControlMessage.AllocateAs;
 import io.leasehold.lease.internal.protocol.ControlMessage.AllocateExtent;
+import io.leasehold.lease.internal.protocol.ControlMessage.AllocateLeased;
 import io.leasehold.lease.internal.protocol.ControlMessage.Allocated;
 import io.leasehold.lease.internal.protocol.ControlMessage.BeginSweep;
 import io.leasehold.lease.internal.protocol.ControlMessage.EndSweep;
@@ -54,7 +55,10 @@ public final class Departures {
 
     /// Gives back what `reply` brought to a request that nobody waits for any more.
     public void giveBack(Request request, Reply reply) {
-        if (reply instanceof Granted granted) {
+        if (reply instanceof Granted granted && request instanceof AllocateLeased) {
+            // The lease ends with its memory.
+            giveBack(request, new Allocated(granted.offset(), granted.lengthBytes()));
+        } else if (reply instanceof Granted granted) {
             add(granted.lease());
         } else if (reply instanceof GrantedAll all) {
             add(all.first().lease());

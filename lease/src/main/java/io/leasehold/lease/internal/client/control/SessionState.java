@@ -7,6 +7,7 @@ import io.leasehold.lease.LeaseExpiredException;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.OutOfBoundsException;
+import io.leasehold.lease.UpgradeConflictException;
 import io.leasehold.lease.internal.protocol.ControlMessage.Failed;
 import io.leasehold.rdma.EndpointAddress;
 import java.util.concurrent.atomic.AtomicReference;
@@ -90,6 +91,8 @@ public final class SessionState {
             case NO_SUCH_NAME -> NoSuchNameException.of(message, null);
             case SESSION_ENDED -> LeaseExpiredException.of(message + "; connect a new session", null);
             case UNAVAILABLE -> NodeUnavailableException.of(message + "; try again later", null);
+            case LEASE_ENDED -> LeaseExpiredException.of(message + "; acquire a new one", null);
+            case UPGRADE_CONFLICT -> UpgradeConflictException.of(message + "; close the lease, acquire a new one, and read again");
             case BAD_REQUEST -> new IllegalArgumentException(message);
         };
     }

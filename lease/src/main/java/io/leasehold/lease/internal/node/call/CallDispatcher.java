@@ -15,7 +15,6 @@ import io.leasehold.lease.internal.protocol.CallFrame.Refused;
 import io.leasehold.lease.internal.protocol.CallFrame.Request;
 import io.leasehold.lease.internal.protocol.CallFrame.Response;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
-import io.leasehold.lease.internal.protocol.LeaseAccess;
 import io.leasehold.lease.internal.protocol.MalformedMessageException;
 import io.leasehold.lease.internal.protocol.RefusedException;
 import java.util.LinkedHashMap;
@@ -109,9 +108,9 @@ final class CallDispatcher {
         }
         call.assembly = null;
         Request request = call.request;
-        if (request.provider().equals(LeaseAccess.PROVIDER)) {
+        if (LeaseAccesses.serves(request.provider())) {
             // The lease is the authority, so the policy has been asked already.
-            start(call, () -> leaseAccesses.serve(assembly.payload()));
+            start(call, () -> leaseAccesses.serve(request.provider(), assembly.payload()));
             return;
         }
         CallProvider provider;

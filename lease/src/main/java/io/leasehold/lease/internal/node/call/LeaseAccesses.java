@@ -9,12 +9,15 @@ import io.leasehold.lease.internal.node.grant.NodeLease;
 import io.leasehold.lease.internal.node.grant.NodeSession;
 import io.leasehold.lease.internal.protocol.AccessBits;
 import io.leasehold.lease.internal.protocol.LeaseAccess;
+import io.leasehold.lease.internal.protocol.LeaseAccess.Verb;
+import io.leasehold.lease.internal.protocol.LeaseCopy;
 import io.leasehold.lease.internal.protocol.MalformedMessageException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
+import java.util.function.Supplier;
 
 /// Serves the two-sided accesses of one connection. They run on the control thread, which also ends leases, so none outlasts its lease.
 final class LeaseAccesses {
@@ -30,20 +33,37 @@ final class LeaseAccesses {
         this.controlThread = controlThread;
     }
 
-    CompletableFuture<byte[]> serve(byte[] request) {
-        LeaseAccess access;
+    static boolean serves(String provider) {
+        return provider.equals(LeaseAccess.PROVIDER) || provider.equals(LeaseCopy.PROVIDER);
+    }
+
+    CompletableFuture<byte[]> serve(String provider, byte[] request) {
         try {
-            access = LeaseAccess.decode(request);
+            if (provider.equals(LeaseCopy.PROVIDER)) {
+                LeaseCopy copy = LeaseCopy.decode(request);
+                return submit(() -> execute(copy));
+            }
+            LeaseAccess access = LeaseAccess.decode(request);
+            return submit(() -> execute(access));
         } catch (MalformedMessageException e) {
             throw AccessDeniedException.of("the node refuses a malformed access: " + e.getMessage(), e);
         }
+    }
+
+    private CompletableFuture<byte[]> submit(Supplier<byte[]> access) {
         if (!places.tryAcquire()) {
             throw CapacityException.of("too many two-sided accesses wait at the node");
         }
-        return CompletableFuture.supplyAsync(() -> execute(access), task -> controlThread.execute(() -> {
+        return CompletableFuture.supplyAsync(access, task -> controlThread.execute(() -> {
             places.release();
             task.run();
         }));
+    }
+
+    /// A READ and then a WRITE, so each lease is checked as for any access, and the ranges may overlap.
+    private byte[] execute(LeaseCopy copy) {
+        byte[] bytes = execute(new LeaseAccess(Verb.READ, copy.source(), copy.sourceOffset(), copy.lengthBytes(), 0, MemorySegment.NULL));
+        return execute(new LeaseAccess(Verb.WRITE, copy.target(), copy.targetOffset(), 0, 0, MemorySegment.ofArray(bytes)));
     }
 
     private byte[] execute(LeaseAccess access) {

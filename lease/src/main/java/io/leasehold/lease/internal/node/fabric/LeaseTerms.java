@@ -17,6 +17,18 @@ public record LeaseTerms(long offset, long lengthBytes, int access, LeaseMode mo
         return offset + lengthBytes;
     }
 
+    /// The terms of an upgrade of a lease with these terms, which has the same range, unit and longest life.
+    public LeaseTerms upgraded(int newAccess, LeaseMode newMode, long termNanos) {
+        return new LeaseTerms(offset, lengthBytes, newAccess, newMode, unitNanos, 0, lifeNanos).longerBy(termNanos);
+    }
+
+    /// The same with a first deadline that is `nanos` later, as far as the longest life allows.
+    public LeaseTerms longerBy(long nanos) {
+        long wanted = units + Math.ceilDiv(Math.min(nanos, lifeNanos), unitNanos);
+        int allowed = (int) Math.min(wanted, Math.min(lifeNanos / unitNanos, Integer.MAX_VALUE));
+        return new LeaseTerms(offset, lengthBytes, access, mode, unitNanos, allowed, lifeNanos);
+    }
+
     /// The time of `acquire`, cut to `maxTermNanos`.
     public static LeaseTerms of(Acquire acquire, long offset, long lengthBytes, long maxTermNanos) {
         long life = Math.min(acquire.maxLifeNanos(), maxTermNanos);

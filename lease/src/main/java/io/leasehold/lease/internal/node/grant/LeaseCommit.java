@@ -224,7 +224,8 @@ public final class LeaseCommit {
         PendingGrant grant = Objects.requireNonNull(move.grant);
         Opening opening = Objects.requireNonNull(lease.opening);
         if (opening.isOpen()) {
-            lease.begin(nowNanos);
+            // An upgrade has the life of its base, or a chain of upgrades could keep a range from its waiters for ever.
+            lease.begin(grant.base == null ? nowNanos : grant.base.beginNanos);
             table.live(lease);
             if (grant.demand.isOver()) {
                 // Another lease of the request was refused meanwhile.

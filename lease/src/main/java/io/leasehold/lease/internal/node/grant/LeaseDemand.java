@@ -9,22 +9,38 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Reply;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /// A client's request for one lease or several, which is answered once: when all are granted, or when the first is refused. Touched by
 /// the control thread alone, and changed by [LeaseRegister] only.
 public final class LeaseDemand {
     /// One of the leases.
-    public record Wanted(Allocation space, LeaseTerms terms) {
+    ///
+    /// @param base the lease that it upgrades
+    public record Wanted(Allocation space, LeaseTerms terms, @Nullable NodeLease base) {
+        public Wanted(Allocation space, LeaseTerms terms) {
+            this(space, terms, null);
+        }
+    }
+
+    /// Learns how a request ends, before its client does. It may be called in the middle of a commit.
+    @FunctionalInterface
+    public interface Outcome {
+        Outcome IGNORED = _ -> { };
+
+        void decided(boolean isGranted);
     }
 
     final NodeSession session;
     final long requestId;
+    final Outcome outcome;
     /// One for each lease, in the order of the request; fewer as long as not all were looked at.
     final List<PendingGrant> grants;
     private int left;
     private boolean over;
 
-    LeaseDemand(NodeSession session, long requestId, int count) {
+    LeaseDemand(NodeSession session, long requestId, int count, Outcome outcome) {
+        this.outcome = outcome;
         this.session = session;
         this.requestId = requestId;
         left = count;

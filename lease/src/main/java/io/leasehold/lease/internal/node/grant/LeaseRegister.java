@@ -2,6 +2,7 @@ package io.leasehold.lease.internal.node.grant;
 
 import io.leasehold.lease.LeaseMode;
 import io.leasehold.lease.NodeOptions;
+import io.leasehold.lease.internal.node.fabric.LeaseTerms;
 import io.leasehold.lease.internal.node.memory.Allocation;
 import io.leasehold.lease.internal.protocol.ControlCodec;
 import io.leasehold.lease.internal.protocol.ControlMessage.Failed;
@@ -75,12 +76,15 @@ public final class LeaseRegister {
     // ---- requests for leases
 
     /// Takes a request for leases, which will be answered in its time.
-    public void request(NodeSession session, long requestId, List<LeaseDemand.Wanted> wanted, long patienceNanos) {
-        LeaseDemand demand = new LeaseDemand(session, requestId, wanted.size());
+    public void request(NodeSession session, long requestId, List<LeaseDemand.Wanted> wanted, long patienceNanos,
+            LeaseDemand.Outcome outcome) {
+        LeaseDemand demand = new LeaseDemand(session, requestId, wanted.size(), outcome);
         long patienceEndsNanos = clock.getAsLong() + patienceNanos;
         for (int i = 0; i < wanted.size() && !demand.isOver(); i++) {
-            PendingGrant grant = new PendingGrant(demand, wanted.get(i).space(), wanted.get(i).terms(), patienceEndsNanos,
-                    patienceOver);
+            PendingGrant grant = new PendingGrant(demand, wanted.get(i), patienceEndsNanos, patienceOver);
+            if (grant.base != null) {
+                grant.base.hasUpgrades = true;
+            }
             demand.grants.add(grant);
             session.grants.add(grant);
             submit(grant);
@@ -92,7 +96,13 @@ public final class LeaseRegister {
             stall(grant);
             return;
         }
-        grant.claim = locks.claim(grant, grant.terms.mode(), grant.terms.offset(), grant.terms.end());
+        NodeLease base = grant.base;
+        if (base != null && locks.hasRival(base.claim, grant.terms.mode())) {
+            refuse(grant, Reason.UPGRADE_CONFLICT, "another upgrade to EXCLUSIVE overlaps lease " + base.id + ", and came first");
+            return;
+        }
+        grant.claim = base == null ? locks.claim(grant, grant.terms.mode(), grant.terms.offset(), grant.terms.end())
+                : locks.upgrade(grant, base.claim, grant.terms.mode());
         grant.state = PendingGrant.State.WAITING;
         if (grant.claim.isHeld()) {
             makeReady(grant);
@@ -151,6 +161,7 @@ public final class LeaseRegister {
         if (demand.refuse()) {
             demand.grants.forEach(this::drop);
             activity.refused(refusal.reason(), refusal.detail());
+            demand.outcome.decided(false);
             grant.session.answer(demand.requestId, refusal);
         }
     }
@@ -171,6 +182,7 @@ public final class LeaseRegister {
         close(grant);
         activity.granted(lease);
         if (grant.demand.grant()) {
+            grant.demand.outcome.decided(true);
             grant.session.answer(grant.demand.requestId, grant.demand.reply(nowNanos));
         }
     }
@@ -205,7 +217,9 @@ public final class LeaseRegister {
 
     /// A new lease, whose range is to be opened, and is the lease's from now on.
     NodeLease begin(PendingGrant grant, int word) {
-        NodeLease lease = new NodeLease(++lastId, grant, Objects.requireNonNull(grant.claim), word, due);
+        // The units of an upgrade count from the begin of its base.
+        LeaseTerms terms = grant.base == null ? grant.terms : grant.terms.longerBy(clock.getAsLong() - grant.base.beginNanos);
+        NodeLease lease = new NodeLease(++lastId, grant, terms, Objects.requireNonNull(grant.claim), word, due);
         grant.claim = null;
         leases.put(lease.id, lease);
         lease.session.leases.put(lease.id, lease);
@@ -284,8 +298,19 @@ public final class LeaseRegister {
         if (lease.isFinal) {
             lease.space.finalLeaseEnded();
         }
+        if (lease.hasUpgrades) {
+            refuseUpgrades(lease);
+        }
         locks.release(lease.claim, this::makeReady);
         lease.tellEnded();
+    }
+
+    private void refuseUpgrades(NodeLease base) {
+        for (PendingGrant grant : new ArrayList<>(base.session.grants)) {
+            if (grant.base == base) {
+                refuse(grant, Reason.LEASE_ENDED, "lease " + base.id + " ended while its upgrade waited");
+            }
+        }
     }
 
     // ---- what a commit takes

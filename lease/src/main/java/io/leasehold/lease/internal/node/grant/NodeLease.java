@@ -52,14 +52,16 @@ public final class NodeLease {
     boolean isRevoked;
     /// Whether its deadline cannot move any more: the node has closed its word.
     boolean isFinal;
+    /// Whether an upgrade of it was ever asked for, which may still be waiting.
+    boolean hasUpgrades;
 
-    NodeLease(long id, PendingGrant grant, Claim<PendingGrant> claim, int word, Consumer<NodeLease> due) {
+    NodeLease(long id, PendingGrant grant, LeaseTerms terms, Claim<PendingGrant> claim, int word, Consumer<NodeLease> due) {
         this.id = id;
         this.claim = claim;
         this.word = word;
         session = grant.session;
         space = grant.space;
-        terms = grant.terms;
+        this.terms = terms;
         era = session.row.era(word);
         swap = session.row.swap(word);
         units = terms.units();
@@ -71,6 +73,11 @@ public final class NodeLease {
         state = State.LIVE;
         beginNanos = nowNanos;
         endNanos = nowNanos + terms.lifeNanos();
+    }
+
+    /// Whether the node has not decided to end it. One that is due may have been extended.
+    public boolean mayLiveOn() {
+        return !forced && (state == State.LIVE || state == State.ENDING);
     }
 
     /// Has `action` run when the lease has ended.

@@ -26,6 +26,8 @@ final class PendingGrant {
     final NodeSession session;
     final Allocation space;
     final LeaseTerms terms;
+    /// The lease that it upgrades.
+    final @Nullable NodeLease base;
     final long patienceEndsNanos;
     final Timer<Runnable> timer;
     State state = State.WAITING;
@@ -35,12 +37,12 @@ final class PendingGrant {
     /// What came of it.
     @Nullable NodeLease lease;
 
-    PendingGrant(LeaseDemand demand, Allocation space, LeaseTerms terms, long patienceEndsNanos,
-            Consumer<PendingGrant> patienceOver) {
+    PendingGrant(LeaseDemand demand, LeaseDemand.Wanted wanted, long patienceEndsNanos, Consumer<PendingGrant> patienceOver) {
         this.demand = demand;
         session = demand.session;
-        this.space = space;
-        this.terms = terms;
+        space = wanted.space();
+        terms = wanted.terms();
+        base = wanted.base();
         this.patienceEndsNanos = patienceEndsNanos;
         timer = new Timer<>(() -> patienceOver.accept(this));
     }

@@ -16,6 +16,9 @@ import org.jspecify.annotations.Nullable;
 /// First come, first served: a claim waits for every conflicting claim that was made before it, held or waiting, and for nothing
 /// else; so none starves, and claims that do not conflict pass each other. A claim counts those it waits for, and holds its range
 /// when the count is zero. [LeaseMode#UNCHECKED] claims are held at once and are not in the table. For one thread.
+///
+/// An [upgrade][#upgrade] takes the place of its base in that order, so no later claim gets in between the two. Claims with the same
+/// place belong to one holder, and do not conflict.
 public final class RangeLocks<O> {
     private final IntervalIndex<Claim<O>> shared;
     private final IntervalIndex<Claim<O>> exclusive;
@@ -39,6 +42,7 @@ public final class RangeLocks<O> {
         private final long order;
         private @Nullable Interval<Claim<O>> interval;
         private int waitsFor;
+        private boolean isUpgrade;
 
         private Claim(LeaseMode mode, long start, long end, long order) {
             this.mode = mode;
@@ -64,8 +68,39 @@ public final class RangeLocks<O> {
         }
         Claim<O> claim = new Claim<>(mode, start, end, ++made);
         forEachConflicting(claim, _ -> claim.waitsFor++);
-        claim.interval = new Interval<>(start, end, claim);
-        index(mode).add(claim.interval);
+        return enter(claim, owner);
+    }
+
+    /// Claims the range of the held claim `base` again, in its mode or, from SHARED, in EXCLUSIVE. In the same mode it is held at once.
+    /// Otherwise it waits for the other holders, and for the claims that were made before `base`. All other waiters wait for it.
+    Claim<O> upgrade(O owner, Claim<O> base, LeaseMode mode) {
+        if (mode == LeaseMode.UNCHECKED) {
+            return unchecked;
+        }
+        Claim<O> claim = new Claim<>(mode, base.start, base.end, base.order);
+        claim.isUpgrade = true;
+        forEachConflicting(claim, other -> {
+            if (mode != base.mode && (other.isHeld() || other.order < claim.order)) {
+                claim.waitsFor++;
+            } else {
+                other.waitsFor++;
+            }
+        });
+        return enter(claim, owner);
+    }
+
+    /// Whether an exclusive upgrade overlaps `base`, so that a second one must be refused: each would wait for the other's base.
+    boolean hasRival(Claim<O> base, LeaseMode mode) {
+        List<Claim<O>> overlapping = new ArrayList<>();
+        if (mode != base.mode) {
+            exclusive.forEachOverlapping(base.start, base.end, overlapping::add);
+        }
+        return overlapping.stream().anyMatch(other -> other.isUpgrade);
+    }
+
+    private Claim<O> enter(Claim<O> claim, O owner) {
+        claim.interval = new Interval<>(claim.start, claim.end, claim);
+        index(claim.mode).add(claim.interval);
         claim.owner = claim.isHeld() ? null : owner;
         return claim;
     }
@@ -80,7 +115,8 @@ public final class RangeLocks<O> {
         index(claim.mode).remove(claim.interval);
         List<Claim<O>> freed = new ArrayList<>();
         forEachConflicting(claim, other -> {
-            if (other.order > claim.order && --other.waitsFor == 0) {
+            // An upgrade also waits for holders that came after its base.
+            if (!other.isHeld() && (claim.isHeld() || other.order > claim.order) && --other.waitsFor == 0) {
                 freed.add(other);
             }
         });
@@ -100,7 +136,11 @@ public final class RangeLocks<O> {
     private void forEachConflicting(Claim<O> claim, Consumer<Claim<O>> found) {
         for (LeaseMode mode : LeaseMode.values()) {
             if (conflict(mode, claim.mode)) {
-                index(mode).forEachOverlapping(claim.start, claim.end, found);
+                index(mode).forEachOverlapping(claim.start, claim.end, other -> {
+                    if (other.order != claim.order) {
+                        found.accept(other);
+                    }
+                });
             }
         }
     }

@@ -56,6 +56,7 @@ public final class Allocation {
 
     private final long offset;
     private final long lengthBytes;
+    private final long reservedBytes;
     private final Account account;
     private Use use;
     // Lease ids grow with time, and this keeps the order of adding: the first is the oldest. With each that covers a part of a chunk goes
@@ -67,7 +68,8 @@ public final class Allocation {
     private int finalLeases;
 
     /// @param chance balances an index of what clients choose; unknown to them
-    Allocation(long offset, long lengthBytes, Use use, Account account, RandomGenerator chance) {
+    Allocation(long offset, long lengthBytes, long reservedBytes, Use use, Account account, RandomGenerator chance) {
+        this.reservedBytes = reservedBytes;
         this.account = account;
         this.offset = offset;
         this.lengthBytes = lengthBytes;
@@ -86,7 +88,7 @@ public final class Allocation {
 
     /// The length as it was taken from the node's memory.
     long reservedBytes() {
-        return NodeMemory.roundUp(lengthBytes);
+        return reservedBytes;
     }
 
     /// Whom it is charged to.

@@ -5,6 +5,7 @@ import io.leasehold.lease.internal.node.memory.FreeRanges.Span;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.util.ArrayDeque;
+import java.util.Collections;
 import java.util.EnumMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -19,6 +20,8 @@ import org.jspecify.annotations.Nullable;
 /// What is handed out is zero: freed memory waits until it was zeroed, which happens in small steps ([#scrub]) between other
 /// work, so that neither a large allocation nor a large release holds the control thread up. Nobody holds a lease on memory that
 /// is being zeroed. For one thread.
+///
+/// The [Pool]s lie at its end. The rest is *general* memory, and the methods that tell what is free count only that.
 public final class NodeMemory {
     /// Every allocation and extent starts at a multiple of it and has a multiple of it.
     static final int GRANULE_BYTES = 64;
@@ -30,23 +33,52 @@ public final class NodeMemory {
     private final Map<AccessPolicy.Kind, Long> bytesByKind = new EnumMap<>(AccessPolicy.Kind.class);
     private final Set<Allocation> offered = new LinkedHashSet<>();
     private final RandomGenerator chance;
+    private final long generalBytes;
+    private final Map<String, Pool> poolsByHint = new TreeMap<>();
+    private final TreeMap<Long, Pool> poolsByOffset = new TreeMap<>();
     private long freedBytes;
     private long scrubbedBytes;
 
     /// @param memory all of it; zero
     /// @param chance unknown to clients
     public NodeMemory(MemorySegment memory, RandomGenerator chance) {
+        this(memory, List.of(), chance);
+    }
+
+    /// The same with pools.
+    ///
+    /// @throws IllegalArgumentException if they do not fit
+    public NodeMemory(MemorySegment memory, List<PoolSize> pools, RandomGenerator chance) {
+        PoolSize.checkFit(pools, memory.byteSize());
         this.memory = memory;
         this.chance = chance;
-        zeroed.add(0, memory.byteSize());
+        generalBytes = memory.byteSize() - PoolSize.sum(pools);
+        zeroed.add(0, generalBytes);
+        long offset = generalBytes;
+        for (PoolSize size : pools) {
+            Pool pool = new Pool(size, offset);
+            poolsByHint.put(size.hint(), pool);
+            poolsByOffset.put(offset, pool);
+            offset += size.totalBytes();
+        }
+    }
+
+    /// The pools by their hints.
+    public Map<String, Pool> pools() {
+        return Collections.unmodifiableMap(poolsByHint);
+    }
+
+    private @Nullable Pool poolAt(long offset) {
+        return offset < generalBytes ? null : poolsByOffset.floorEntry(offset).getValue();
     }
 
     public static long roundUp(long bytes) {
         return bytes + GRANULE_BYTES - 1 & -GRANULE_BYTES;
     }
 
+    /// The length of the general memory.
     public long bytes() {
-        return memory.byteSize();
+        return generalBytes;
     }
 
     /// Bytes that can be allocated.
@@ -76,22 +108,29 @@ public final class NodeMemory {
 
     /// What [#scrubbedBytes] will be when all that is free now was zeroed.
     public long scrubHorizon() {
-        return scrubbedBytes + freedBytes;
+        return scrubbedBytes + freedBytes + poolsByHint.values().stream().mapToLong(pool -> pool.freedBytes).sum();
     }
 
     /// Allocates zeroed memory.
     ///
     /// @return the allocation, or `null` if there is no zeroed range so long, or the account has no room for it
     public @Nullable Allocation allocate(long lengthBytes, Allocation.Use use, Account account) {
-        if (lengthBytes > bytes() || roundUp(lengthBytes) > account.roomBytes()) {
-            return null;
-        }
-        long reserved = roundUp(lengthBytes);
-        long offset = zeroed.take(reserved);
+        return lengthBytes > bytes() ? null : allocate(zeroed, lengthBytes, roundUp(lengthBytes), use, account);
+    }
+
+    /// Allocates the first `lengthBytes` of a zeroed block of `pool`, and charges the whole block.
+    ///
+    /// @return the allocation, or `null` if there is no zeroed block, or the account has no room for it
+    public @Nullable Allocation allocate(Pool pool, long lengthBytes, Allocation.Use use, Account account) {
+        return allocate(pool.zeroed, lengthBytes, pool.size().blockBytes(), use, account);
+    }
+
+    private @Nullable Allocation allocate(FreeRanges from, long lengthBytes, long reserved, Allocation.Use use, Account account) {
+        long offset = reserved > account.roomBytes() ? -1 : from.take(reserved);
         if (offset < 0) {
             return null;
         }
-        Allocation allocation = new Allocation(offset, lengthBytes, use, account, chance);
+        Allocation allocation = new Allocation(offset, lengthBytes, reserved, use, account, chance);
         account.charge(allocation, 1);
         allocations.put(offset, allocation);
         bytesByKind.merge(use.target().kind(), reserved, Long::sum);
@@ -107,7 +146,12 @@ public final class NodeMemory {
         bytesByKind.merge(allocation.use().target().kind(), -reserved, Long::sum);
         allocation.account().charge(allocation, -1);
         freed.add(new Span(allocation.offset(), reserved));
-        freedBytes += reserved;
+        Pool pool = poolAt(allocation.offset());
+        if (pool == null) {
+            freedBytes += reserved;
+        } else {
+            pool.freedBytes += reserved;
+        }
     }
 
     /// The allocation that holds the byte at `offset`, if there is one.
@@ -144,10 +188,16 @@ public final class NodeMemory {
         long left = bytesMax;
         while (left > 0 && !freed.isEmpty()) {
             Span span = freed.removeFirst();
-            long now = Math.min(span.lengthBytes(), roundUp(Math.min(left, bytes())));
+            long now = Math.min(span.lengthBytes(), roundUp(Math.min(left, memory.byteSize())));
             memory.asSlice(span.offset(), now).fill((byte) 0);
-            zeroed.add(span.offset(), now);
-            freedBytes -= now;
+            Pool pool = poolAt(span.offset());
+            if (pool == null) {
+                zeroed.add(span.offset(), now);
+                freedBytes -= now;
+            } else {
+                pool.zeroed.add(span.offset(), now);
+                pool.freedBytes -= now;
+            }
             scrubbedBytes += now;
             left -= now;
             if (now < span.lengthBytes()) {

@@ -56,6 +56,55 @@ final class RangeLocksProperties {
         }
     }
 
+    /// Every holder that does not wait for its upgrade leaves in the end, so no claim may be left waiting.
+    @Property(tries = 2000)
+    void upgradesExcludeOthers_andNeverDeadlock(@ForAll long seed, @ForAll @IntRange(min = 2, max = 40) int space) {
+        record Made(Wanted wanted, Claim<Integer> claim, int root, boolean isUpgrade) {
+        }
+        Random random = new Random(seed);
+        RangeLocks<Integer> locks = new RangeLocks<>(random);
+        List<Made> all = new ArrayList<>();
+        for (int step = 0; step < 60 || !all.isEmpty(); step++) {
+            List<Made> free = all.stream().filter(one -> (one.claim.isHeld() || (random.nextInt(4) == 0 && all.size() > 12))
+                    && all.stream().noneMatch(other -> other.root == one.root && other.isUpgrade && !other.claim.isHeld()
+                            && !other.equals(one))).toList();
+            assertThat(free.isEmpty()).as("all of %s wait", all).isEqualTo(all.isEmpty());
+            Made chosen = free.isEmpty() ? null : free.get(random.nextInt(free.size()));
+            int deed = step < 60 ? random.nextInt(5) : 4;
+            if (chosen == null || deed < 2) {
+                int start = random.nextInt(space);
+                Wanted wanted = new Wanted(random.nextInt(4) == 0 ? LeaseMode.EXCLUSIVE : LeaseMode.SHARED, start,
+                        start + 1 + random.nextInt(8));
+                all.add(new Made(wanted, locks.claim(step, wanted.mode, wanted.start, wanted.end), step, false));
+            } else if (deed < 4 && chosen.claim.isHeld()) {
+                Wanted wanted = new Wanted(deed == 2 ? LeaseMode.EXCLUSIVE : chosen.wanted.mode, chosen.wanted.start, chosen.wanted.end);
+                if (!locks.hasRival(chosen.claim, wanted.mode)) {
+                    all.add(new Made(wanted, locks.upgrade(step, chosen.claim, wanted.mode), chosen.root, true));
+                }
+            } else {
+                all.remove(chosen);
+                locks.release(chosen.claim, _ -> { });
+            }
+            List<Made> held = all.stream().filter(one -> one.claim.isHeld()).toList();
+            held.forEach(one -> assertThat(held).noneMatch(other -> other.root != one.root && other.wanted.conflictsWith(one.wanted)));
+        }
+        assertThat(locks.size()).isZero();
+    }
+
+    @Example
+    void anUpgradePassesOnlyWaitersThatCameAfterItsBase() {
+        RangeLocks<String> locks = new RangeLocks<>(new SplittableRandom(1));
+        Claim<String> neighbour = locks.claim("neighbour", LeaseMode.EXCLUSIVE, 0, 10);
+        Claim<String> early = locks.claim("early", LeaseMode.SHARED, 0, 20);
+        Claim<String> base = locks.claim("base", LeaseMode.SHARED, 10, 20);
+        Claim<String> late = locks.claim("late", LeaseMode.SHARED, 0, 20);
+        Claim<String> upgrade = locks.upgrade("upgrade", base, LeaseMode.EXCLUSIVE);
+
+        List<String> held = new ArrayList<>();
+        List.of(neighbour, early, upgrade, late).forEach(claim -> locks.release(claim, held::add));
+        assertThat(held).containsExactly("early", "upgrade", "late");
+    }
+
     /// Held iff no earlier claim conflicts, which is stronger than that no held claim does.
     private static boolean isHeld(int id, Map<Integer, Wanted> model) {
         Wanted wanted = model.get(id);

@@ -1,0 +1,143 @@
+package io.leasehold.lease;
+
+import io.leasehold.lease.LeaseEnding.Loss;
+import io.leasehold.lease.internal.protocol.ControlMessage.Allocate;
+import io.leasehold.lease.internal.protocol.ControlMessage.AllocatePooled;
+import io.leasehold.lease.internal.protocol.ControlMessage.Allocated;
+import io.leasehold.lease.internal.protocol.ControlMessage.Done;
+import io.leasehold.lease.internal.protocol.ControlMessage.Free;
+import io.leasehold.lease.internal.protocol.ControlMessage.Request;
+import io.leasehold.lease.internal.protocol.Feature;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+
+/// Allocates, resizes and frees the memory that a session has at one node. Thread-safe.
+final class SessionMemory {
+    private static final System.Logger LOG = System.getLogger(SessionMemory.class.getName());
+
+    private final SessionCore core;
+    /// What a resize must know, by offset. An entry leaves before its memory is freed, since the node may reuse the offset at once.
+    private final Map<Long, Block> blocks = new ConcurrentHashMap<>();
+
+    /// @param hint its pool; empty for general memory
+    private record Block(long lengthBytes, String hint) {
+    }
+
+    SessionMemory(SessionCore core) {
+        this.core = core;
+    }
+
+    /// Returns what `allocation` gets from the first of the nodes of `placement` that can serve it.
+    static <T> T place(SessionNodes nodes, Placement placement, Function<SessionMemory, T> allocation) {
+        LeaseException failure = null;
+        RuntimeException noPool = null;
+        for (int node : nodes.order(placement)) {
+            try {
+                return allocation.apply(nodes.at(node).memory());
+            } catch (CapacityException | NodeUnavailableException e) {
+                // What kept the first one from it is what the caller should know.
+                failure = failure == null ? e : failure;
+            } catch (NoSuchNameException | UnsupportedOperationException e) {
+                noPool = e;
+            }
+        }
+        throw failure != null ? failure : noPool != null ? noPool : new NodeUnavailableException("the cluster has no memory node");
+    }
+
+    /// @param hint empty for general memory
+    RemoteAddress allocate(long bytes, String hint) {
+        if (!hint.isEmpty() && !core.offers(Feature.ALLOCATION)) {
+            throw new UnsupportedOperationException("node " + core.node() + " is too old to have pools, such as '" + hint + "'");
+        }
+        Request request = hint.isEmpty() ? new Allocate(bytes) : new AllocatePooled(hint, bytes);
+        long offset = core.call("allocate", request, Allocated.class).offset();
+        blocks.put(offset, new Block(bytes, hint));
+        return Session.address(core, offset);
+    }
+
+    Lease allocateLeased(LeasedAllocation wanted) {
+        LeaseRequest request = wanted.leaseAt(Session.address(core, 0));
+        if (core.offers(Feature.ALLOCATION)) {
+            Lease lease = Acquisition.allocate(core, wanted.hint(), request);
+            blocks.put(lease.address().offset(), new Block(request.lengthBytes(), wanted.hint()));
+            return lease;
+        }
+        // No other session can lease the memory in between, so two requests mean the same.
+        RemoteAddress address = allocate(request.lengthBytes(), wanted.hint());
+        try {
+            return acquire(wanted.leaseAt(address));
+        } catch (RuntimeException e) {
+            discard(address);
+            throw e;
+        }
+    }
+
+    void free(RemoteAddress address) {
+        Block block = blocks.remove(address.offset());
+        try {
+            core.call("free", new Free(address.offset()), Done.class);
+        } catch (NodeUnavailableException e) {
+            if (block != null) {
+                blocks.putIfAbsent(address.offset(), block);
+            }
+            throw e;
+        }
+    }
+
+    /// The old memory is freed only when this client knows the address of a complete copy, so a lost response loses no data.
+    RemoteAddress resize(RemoteAddress address, long bytes) {
+        core.state().requireOpen("resize");
+        Block old = blocks.remove(address.offset());
+        if (old == null) {
+            throw new IllegalArgumentException(address + " is no allocation of this session, or was freed or resized before");
+        }
+        RemoteAddress moved;
+        try {
+            moved = copy(new Extent(address, old.lengthBytes), bytes, old.hint);
+        } catch (RuntimeException e) {
+            blocks.putIfAbsent(address.offset(), old);
+            throw e instanceof OutcomeUnknownException
+                    ? new NodeUnavailableException("the memory at " + address + " stays as it was; try again: " + e.getMessage(), e) : e;
+        }
+        discard(address);
+        return moved;
+    }
+
+    private RemoteAddress copy(Extent old, long bytes, String hint) {
+        // Only this session can want the memory, so the longest term holds nobody up, and no pause makes it lose the leases.
+        Duration term = Duration.ofNanos(core.maxTermNanos());
+        LeasedAllocation wanted = LeasedAllocation.of(bytes, Set.of(AccessRight.WRITE), LeaseMode.EXCLUSIVE, term);
+        Lease to = allocateLeased(hint.isEmpty() ? wanted : wanted.withHint(hint));
+        try (to) {
+            List<Lease> stale = core.leases().within(old);
+            stale.forEach(lease -> lease.lose(Loss.RESIZED));
+            core.relinquish(stale.stream().map(Lease::id).toList());
+            long keptBytes = Math.min(old.lengthBytes(), bytes);
+            try (Lease from = acquire(LeaseRequest.of(old.address(), keptBytes, Set.of(AccessRight.READ), LeaseMode.EXCLUSIVE, term))) {
+                from.copyTo(0, to, 0, keptBytes);
+            }
+        } catch (RuntimeException e) {
+            discard(to.address());
+            throw e;
+        }
+        return to.address();
+    }
+
+    private Lease acquire(LeaseRequest request) {
+        return Acquisition.all(new OneNode(core, false), List.of(request), false, OptionalLong.empty()).getFirst();
+    }
+
+    /// Frees memory whose address the caller of the session will not use again.
+    private void discard(RemoteAddress address) {
+        try {
+            free(address);
+        } catch (LeaseException | IllegalStateException e) {
+            LOG.log(System.Logger.Level.DEBUG, "the memory at " + address + " may stay allocated until its session ends", e);
+        }
+    }
+}
