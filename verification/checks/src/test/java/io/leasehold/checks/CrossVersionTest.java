@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -99,6 +100,7 @@ final class CrossVersionTest {
     }
 
     @Test
+    @Tag("long")
     void newerLeaseOperationsFallBackOrFailClearly_atAReleasedNode() throws Exception {
         Duration term = Duration.ofSeconds(30);
         try (Nodes nodes = Nodes.start(List.of(Nodes.Version.RELEASED)); Client client = new Client(Link.TCP, nodes.addresses())) {
