@@ -14,6 +14,7 @@ import io.leasehold.lease.internal.protocol.ConnectionHello;
 import io.leasehold.lease.internal.protocol.ControlCodec;
 import io.leasehold.lease.internal.protocol.ControlMessage;
 import io.leasehold.lease.internal.protocol.LeaseAccess;
+import io.leasehold.lease.internal.protocol.LeaseCopy;
 import io.leasehold.lease.internal.protocol.MalformedMessageException;
 import io.leasehold.rdma.EndpointAddress;
 import java.lang.foreign.MemorySegment;
@@ -37,6 +38,8 @@ public final class LeaseDecoders {
                         new ControlMessage.Relinquish(List.of(1L, 2L)), new ControlMessage.OpenNamed("name", 64, true),
                         new ControlMessage.Retire(3, List.of(new ControlMessage.Range(64, 64))),
                         new ControlMessage.Keys(1, 2, 1, 0, List.of(new ControlMessage.LeaseKey(1, 2))),
+                        new ControlMessage.AllocatePooled("pages", 64), new ControlMessage.Upgrade(1, 7, LeaseMode.EXCLUSIVE, 1000, 0),
+                        new ControlMessage.AllocateLeased("", new ControlMessage.Acquire(0, 64, 7, LeaseMode.SHARED, 1, 1, 1, 0, false)),
                         new ControlMessage.ListNames(5), new ControlMessage.Names(List.of(new NameEntry(Kind.HEAP, "map", 64),
                                 new NameEntry(Kind.NAMED, "zoë", 8)), 9),
                         new ControlMessage.Failed(ControlMessage.Reason.CONFLICT, "later")).map(LeaseDecoders::encoded).toList()),
@@ -48,6 +51,7 @@ public final class LeaseDecoders {
                         List.of(new AwaitChange(1000, List.of(new AwaitChange.Word(64, 7))).encode())),
                 new Decoder("two-sided access", LeaseDecoders::access,
                         List.of(new LeaseAccess(LeaseAccess.Verb.WRITE, 1, 8, 0, 0, MemorySegment.ofArray(new byte[3])).encode())),
+                new Decoder("copy between leases", LeaseDecoders::copy, List.of(new LeaseCopy(1, 8, 2, 16, 64).encode())),
                 new Decoder("connection request", LeaseDecoders::hello,
                         List.of(new ConnectionHello(ConnectionHello.Role.DATA, 3, id).encode())),
                 new Decoder("cluster.conf", bytes -> RendezvousDecoders.file(bytes, file -> ClusterConf.read(file).memoryNodes()),
@@ -88,6 +92,15 @@ public final class LeaseDecoders {
             return;
         }
         promise(Arrays.equals(access.encode(), bytes), "an access has one form");
+    }
+
+    private static void copy(byte[] bytes) {
+        try {
+            promise(Arrays.equals(LeaseCopy.decode(bytes).encode(), bytes), "a copy has one form");
+        } catch (MalformedMessageException e) {
+            // Refused.
+            return;
+        }
     }
 
     private static void awaitChange(byte[] bytes) {
