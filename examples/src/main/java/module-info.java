@@ -19,4 +19,7 @@ module io.leasehold.examples {
     exports io.leasehold.examples.payroll;
 
     opens io.leasehold.examples.payroll to info.picocli;
+
+    opens io.leasehold.examples.s3 to info.picocli;
+    opens io.leasehold.examples.s3.store to io.leasehold.structures;
 }
