@@ -154,14 +154,25 @@ final class Keeper {
         layout.group(group).ifPresent(wanted -> {
             if (wanted.holders().size() > wanted.nodes().size()) {
                 send(new Operation.Moved(group, wanted.nodes()));
-            } else if (neighbours.hasRespondedFor(wanted.nodes().getFirst(), RETURN_AFTER)) {
-                groups.handOver(group, wanted.nodes().subList(0, 1));
+            } else if (proposer.replica().contents() instanceof Structures structures) {
+                handOver(wanted, structures);
             }
         });
         if (proposer.replica().contents() instanceof Structures structures && errand.isDone()) {
             // The client that destroyed it has not got as far.
             structures.slots().stream().filter(slot -> catalogue.isDestroyed(new Place(group, slot))).findAny()
                     .ifPresent(slot -> errand = proposer.propose(Command.repeatable(slot, new Operation.Drop()), null, 0));
+        }
+    }
+
+    /// A group goes to its first node, and away from one that has suspended an object, but only to a node that runs all its objects.
+    private void handOver(Layout.Group group, Structures structures) {
+        int first = group.nodes().getFirst();
+        if (structures.hasSuspendedObject()) {
+            groups.handOver(group.id(), group.nodes().stream().filter(node -> neighbours.runsObjects(node, group.id())).toList());
+        } else if (neighbours.hasRespondedFor(first, RETURN_AFTER)
+                && (structures.objects().isEmpty() || neighbours.runsObjects(first, group.id()))) {
+            groups.handOver(group.id(), List.of(first));
         }
     }
 

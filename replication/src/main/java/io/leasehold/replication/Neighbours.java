@@ -27,7 +27,8 @@ final class Neighbours {
     private final Set<Integer> asking = ConcurrentHashMap.newKeySet();
 
     /// @param sinceNanos since when the node has responded each time
-    private record Heard(long roomBytes, long sinceNanos) {
+    /// @param support empty unless it was asked for
+    private record Heard(long roomBytes, long sinceNanos, Optional<Answer.Support> support) {
     }
 
     Neighbours(int self, Peers peers, LongSupplier clock) {
@@ -37,24 +38,27 @@ final class Neighbours {
     }
 
     /// Asks the other members in the background.
-    void poll() {
+    ///
+    /// @param aboutObjects whether to ask also which objects they can run
+    void poll(boolean aboutObjects) {
         List<Integer> members = peers.holders(Place.CATALOGUE.group());
         heard.keySet().retainAll(members);
         misses.keySet().retainAll(members);
         for (int node : members) {
             if (node != self && asking.add(node)) {
-                Thread.ofVirtual().name("leasehold-neighbour").start(() -> ask(node));
+                Thread.ofVirtual().name("leasehold-neighbour").start(() -> ask(node, aboutObjects));
             }
         }
     }
 
-    private void ask(int node) {
+    private void ask(int node, boolean aboutObjects) {
         try {
             Optional<Answer.Status> status = peers.describe(node, TIMEOUT).filter(said -> said.cluster() == peers.cluster());
             Heard before = heard.get(node);
             if (status.isPresent()) {
                 misses.remove(node);
-                heard.put(node, new Heard(status.get().roomBytes(), before != null ? before.sinceNanos : clock.getAsLong()));
+                heard.put(node, new Heard(status.get().roomBytes(), before != null ? before.sinceNanos : clock.getAsLong(),
+                        aboutObjects ? peers.support(node, TIMEOUT) : Optional.empty()));
             } else {
                 heard.remove(node);
                 if (misses.merge(node, 1, Integer::sum) == MISSES_PER_WARNING) {
@@ -77,6 +81,12 @@ final class Neighbours {
     boolean hasRespondedFor(int node, Duration time) {
         Heard last = heard.get(node);
         return last != null && clock.getAsLong() - last.sinceNanos >= time.toNanos();
+    }
+
+    /// Whether a node has said that it has suspended no object of a group.
+    boolean runsObjects(int node, int group) {
+        Heard last = heard.get(node);
+        return last != null && last.support.filter(support -> !support.suspendedGroups().contains(group)).isPresent();
     }
 
     /// The least room among the other nodes of a group that respond.

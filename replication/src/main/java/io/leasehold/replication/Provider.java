@@ -5,10 +5,13 @@ import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.call.Call;
 import io.leasehold.lease.call.CallProvider;
 import io.leasehold.replication.disk.DataDirectory;
+import io.leasehold.replication.objects.ObjectHost;
 import io.leasehold.replication.raft.Groups;
 import io.leasehold.replication.raft.Proposer;
 import io.leasehold.replication.state.Catalogue;
 import io.leasehold.replication.state.Held;
+import io.leasehold.replication.state.HeldObject;
+import io.leasehold.replication.state.Structures;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
 import io.leasehold.structures.internal.replicated.protocol.Command;
 import io.leasehold.structures.internal.replicated.protocol.Encoder;
@@ -33,6 +36,7 @@ final class Provider implements CallProvider {
 
     private final Guard guard;
     private final ReplicaQuotas quotas;
+    private final ObjectHost objects;
     private final DataDirectory data;
     private final Supplier<@Nullable Groups> groups;
     private final Supplier<Answer.Status> status;
@@ -41,10 +45,11 @@ final class Provider implements CallProvider {
             Executors.newCachedThreadPool(Thread.ofPlatform().daemon().name("leasehold-raft").factory());
 
     /// @param groups gives `null` until the node has joined its cluster
-    Provider(Guard guard, ReplicaQuotas quotas, DataDirectory data, Supplier<@Nullable Groups> groups,
+    Provider(Guard guard, ReplicaQuotas quotas, ObjectHost objects, DataDirectory data, Supplier<@Nullable Groups> groups,
             Supplier<Answer.Status> status) {
         this.guard = guard;
         this.quotas = quotas;
+        this.objects = objects;
         this.data = data;
         this.groups = groups;
         this.status = status;
@@ -84,6 +89,9 @@ final class Provider implements CallProvider {
         Groups all = groups.get();
         if (request.body() instanceof Request.Describe) {
             return now(status.get());
+        }
+        if (request.body() instanceof Request.Types) {
+            return now(new Answer.Support(objects.signatures(), all == null ? List.of() : all.where(Structures::hasSuspendedObject)));
         }
         if (all != null && request.body() instanceof Request.Raft raft) {
             guard.check(call.principal(), Guard.RAFT, true);
@@ -140,7 +148,8 @@ final class Provider implements CallProvider {
             case Request.Propose(Command command) -> command.slot();
             case Request.Authorise authorise -> authorise.slot();
             case Request.Await await -> await.slot();
-            case Request.Describe _, Request.Raft _, Request.Names _ -> throw new IllegalStateException("served before");
+            case Request.Query query -> query.slot();
+            case Request.Describe _, Request.Types _, Request.Raft _, Request.Names _ -> throw new IllegalStateException("served before");
         };
         Place place = new Place(request.group(), slot);
         Held held = proposer.replica().find(slot);
@@ -150,6 +159,10 @@ final class Provider implements CallProvider {
             return catalogue.isDestroyed(place) ? destroyed() : CompletableFuture.completedFuture(proposer.redirect());
         }
         guard.check(call.principal(), spec.target(), request.body() instanceof Request.Propose(Command one) && !one.operation().isQuery());
+        if (request.body() instanceof Request.Query
+                || (request.body() instanceof Request.Propose(Command one) && one.operation() instanceof Operation.Invoke)) {
+            return onObject(call, request.body(), proposer, slot, spec);
+        }
         if (request.body() instanceof Request.Propose(Command one)) {
             guard.checkChange(call.principal(), spec.target(), one.operation());
             if (quotas.refuses(call.principal(), one.operation(), call.request().length)) {
@@ -161,6 +174,27 @@ final class Provider implements CallProvider {
             case Request.Await await -> proposer.await(slot, await.forRoom());
             default -> proposer.authorise(slot, spec);
         };
+    }
+
+    private CompletableFuture<Response> onObject(Call call, Request.Body body, Proposer proposer, int slot, Spec spec) {
+        if (!spec.kind().isObject()) {
+            return now(new Answer.Invalid("'" + spec.name() + "' is no object"));
+        }
+        Held held = proposer.replica().find(slot);
+        String obstacle = held instanceof HeldObject object && object.suspension() != null ? object.suspension() : objects.lack(spec);
+        if (obstacle != null) {
+            if (held == null) {
+                // Once it is attached and suspended, the keeper hands the group to a node that can run it.
+                CompletableFuture<Response> _ = proposer.propose(Command.repeatable(slot, new Operation.Count()), spec, 0);
+            }
+            return now(new Answer.Suspended(false, obstacle));
+        }
+        if (body instanceof Request.Propose(Command command) && command.operation() instanceof Operation.Invoke invoke) {
+            int bytes = call.request().length;
+            Answer refusal = objects.refusal(spec, invoke.operation(), () -> quotas.refuses(call.principal(), invoke, bytes));
+            return refusal != null ? now(refusal) : proposer.propose(command, spec, bytes);
+        }
+        return proposer.query((Request.Query) body, spec);
     }
 
     private static CompletableFuture<Response> destroyed() {

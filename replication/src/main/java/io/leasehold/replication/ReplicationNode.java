@@ -14,6 +14,7 @@ import io.leasehold.rdma.Link;
 import io.leasehold.rdma.Tls;
 import io.leasehold.rdma.text.HostPort;
 import io.leasehold.replication.disk.DataDirectory;
+import io.leasehold.replication.objects.ObjectHost;
 import io.leasehold.replication.raft.Groups;
 import io.leasehold.replication.raft.Surroundings;
 import io.leasehold.replication.state.Tables;
@@ -59,6 +60,7 @@ public final class ReplicationNode implements DurableNode {
     private final RandomGenerator random;
     private final InstantSource wallClock;
     private final DataDirectory data;
+    private final ObjectHost objects;
     private final Guard guard;
     private final MemoryNode node;
     /// What has been opened, the last first.
@@ -90,9 +92,11 @@ public final class ReplicationNode implements DurableNode {
         this.data = data;
         this.wallClock = wallClock;
         this.random = random;
+        objects = ObjectHost.load();
         guard = new Guard(options.policy(), new UUID(random.nextLong(), random.nextLong()).toString(), tls.authenticates());
         node = MemoryNode.startDurable(options.withPolicy(guard), settings,
-                new Provider(guard, new ReplicaQuotas(guard, () -> groups, options.clock()), data, () -> groups, this::status));
+                new Provider(guard, new ReplicaQuotas(guard, () -> groups, options.clock()), objects, data, () -> groups,
+                        this::status));
         closers.push(data::close);
         closers.push(node::close);
     }
@@ -147,7 +151,7 @@ public final class ReplicationNode implements DurableNode {
         Admission admission = new Admission(data, client, members, members.isEmpty()
                 ? new HostPort(node.advertisedAddress().host(), OptionalInt.of(node.advertisedAddress().port())).text()
                         : members.get(self));
-        Surroundings surroundings = new Surroundings(memory, options.clock(), wallClock, random,
+        Surroundings surroundings = new Surroundings(memory, objects, options.clock(), wallClock, random,
                 group -> Math.min(roomBytes(), neighbours.roomBytes(group)), this::fail);
         if (data.identity().hasJoined()) {
             admission.requireOwnCluster();
@@ -184,7 +188,7 @@ public final class ReplicationNode implements DurableNode {
             Keeper keeper = new Keeper(data, all, admission, neighbours, client);
             for (long round = 0; keeper.round(); round++) {
                 if (round % ROUNDS_PER_POLL == 0) {
-                    neighbours.poll();
+                    neighbours.poll(!all.where(structures -> !structures.objects().isEmpty()).isEmpty());
                 }
                 // Clients wait for the first rounds.
                 if (stopping.await((round < ROUND.toMillis() ? STARTING_ROUND : ROUND).toMillis(), TimeUnit.MILLISECONDS)) {

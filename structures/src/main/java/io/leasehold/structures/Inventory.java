@@ -91,6 +91,8 @@ final class Inventory {
             case QUEUE -> Kind.QUEUE;
             case COUNTER -> Kind.COUNTER;
             case MEMORY -> Kind.MEMORY;
+            case OBJECT -> Kind.OBJECT;
+            case SORTED_MAP -> Kind.SORTED_MAP;
         };
         Shape shape = new Shape(spec.codecs(), kind == Kind.COUNTER ? 0 : spec.capacity(),
                 Duration.of(spec.visibilityMicros(), ChronoUnit.MICROS));

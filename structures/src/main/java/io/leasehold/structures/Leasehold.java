@@ -11,6 +11,7 @@ import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.rdma.Tls;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
+import io.leasehold.structures.internal.sorted.SortedMapType;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
@@ -43,6 +44,7 @@ public final class Leasehold implements AutoCloseable {
     private final Set<RemoteQueue<?>> queues = Collections.newSetFromMap(new MapMaker().weakKeys().makeMap());
     private final Set<RemoteAtomicLong> counters = Collections.newSetFromMap(new MapMaker().weakKeys().makeMap());
     private final Set<ReplicatedMemory> memories = Collections.newSetFromMap(new MapMaker().weakKeys().makeMap());
+    private final Set<ReplicatedObject<?, ?>> objects = Collections.newSetFromMap(new MapMaker().weakKeys().makeMap());
     private final ConcurrentMap<String, RemoteLock> locks = new MapMaker().weakValues().makeMap();
     private final AtomicBoolean isClosed = new AtomicBoolean();
 
@@ -107,6 +109,19 @@ public final class Leasehold implements AutoCloseable {
         return new MemoryBuilder(this, name, lengthBytes);
     }
 
+    /// Begins to open the [ReplicatedObject] `name`, whose type the nodes must have too.
+    public <O, R> ObjectBuilder<ReplicatedObject<O, R>> object(String name, ObjectType<?, O, R> type) {
+        return new ObjectBuilder<>(this, new Spec(Spec.Kind.OBJECT, name, Spec.signature(type), 0, 0),
+                (opened, trustsClocks) -> own(new ReplicatedObject<>(opened, type, trustsClocks)));
+    }
+
+    /// Begins to open the [RemoteSortedMap] `name`.
+    public <K, V> ObjectBuilder<RemoteSortedMap<K, V>> sortedMap(String name, KeyOrder<K> keys, Codec<V> values) {
+        return new ObjectBuilder<>(this, new Spec(Spec.Kind.SORTED_MAP, name, List.of(keys.name(), values.name()), 0, 0),
+                (opened, trustsClocks) -> new RemoteSortedMap<>(own(new ReplicatedObject<>(opened, new SortedMapType(), trustsClocks)),
+                        keys, values));
+    }
+
     /// Returns the client's one handle of the lock `name`. Closing the client ends a hold on it.
     public RemoteLock lock(String name) {
         return locks.computeIfAbsent(name, _ -> RemoteLock.open(session, name));
@@ -135,8 +150,26 @@ public final class Leasehold implements AutoCloseable {
     ///
     /// @throws NoSuchNameException if there is none
     public void destroyMemory(String name) {
-        if (!Replication.destroy(session, Spec.Kind.MEMORY, name)) {
-            throw NoSuchNameException.of("there is no replicated memory '" + name + "'", null);
+        destroyReplicated(Spec.Kind.MEMORY, name);
+    }
+
+    /// Destroys the [ReplicatedObject] `name`, also if the nodes cannot run it.
+    ///
+    /// @throws NoSuchNameException if there is none
+    public void destroyObject(String name) {
+        destroyReplicated(Spec.Kind.OBJECT, name);
+    }
+
+    /// Destroys the [RemoteSortedMap] `name`.
+    ///
+    /// @throws NoSuchNameException if there is none
+    public void destroySortedMap(String name) {
+        destroyReplicated(Spec.Kind.SORTED_MAP, name);
+    }
+
+    private void destroyReplicated(Spec.Kind kind, String name) {
+        if (!Replication.destroy(session, kind, name)) {
+            throw NoSuchNameException.of("there is no replicated " + kind.noun() + " '" + name + "'", null);
         }
     }
 
@@ -149,6 +182,8 @@ public final class Leasehold implements AutoCloseable {
             case MAP -> destroyMap(name);
             case QUEUE -> destroyQueue(name);
             case COUNTER -> destroyCounter(name);
+            case OBJECT -> destroyObject(name);
+            case SORTED_MAP -> destroySortedMap(name);
             case LOCK -> RemoteLock.destroy(session, name);
             case MEMORY -> {
                 if (structure.replicas() > 0) {
@@ -201,6 +236,11 @@ public final class Leasehold implements AutoCloseable {
         return memory;
     }
 
+    private <O, R> ReplicatedObject<O, R> own(ReplicatedObject<O, R> object) {
+        objects.add(object);
+        return object;
+    }
+
     /// Closes the handles that are still open, the session, and an embedded node. Closing twice is harmless.
     @Override
     public void close() {
@@ -211,6 +251,7 @@ public final class Leasehold implements AutoCloseable {
                 maps.forEach(RemoteHashMap::close);
                 counters.forEach(RemoteAtomicLong::close);
                 memories.forEach(ReplicatedMemory::close);
+                objects.forEach(ReplicatedObject::close);
             } finally {
                 if (ownsSession) {
                     session.close();

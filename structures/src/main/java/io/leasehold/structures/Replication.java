@@ -73,6 +73,7 @@ record Replication(int replicas, List<Integer> nodes, int partitions, boolean is
         Preconditions.checkArgument(!recreates || (found.isEmpty() && replicas == 0), "recreateIfLost is for unreplicated structures");
         if (found.isEmpty() && replicas > 0) {
             requireNoVolatile(session, name, spec.get().kind());
+            requireType(client.peers(), spec.get());
             List<Integer> candidates = nodes.isEmpty() ? responding(client.peers()) : nodes;
             found = client.onCatalogue(new Operation.Create(spec.get(), replicas, candidates, partitions), deadline).structure();
             // This entry tells the followers that the last is committed, so they start their replicas without waiting for a heartbeat.
@@ -93,6 +94,14 @@ record Replication(int replicas, List<Integer> nodes, int partitions, boolean is
         return responding.size() < replicas || responding.equals(active) ? List.of() : responding;
     }
 
+    /// A group may move to any member, and all of them must be able to read the catalogue.
+    private static void requireType(Peers peers, Spec spec) {
+        List<Integer> lacking = spec.kind().isObject() ? peers.lacking(spec.type()) : List.of();
+        Preconditions.checkArgument(lacking.isEmpty(), "'%s' was not created: the nodes %s lack the type and codecs %s. Put its jar on the"
+                + " class path of each node, and name its class in META-INF/services/%s", spec.name(), lacking, spec.type(),
+                ObjectType.class.getName());
+    }
+
     /// A replicated structure would hide an unreplicated one from all later clients. One on a node that is down cannot be found.
     private static void requireNoVolatile(Session session, String name, Spec.Kind kind) {
         try {
@@ -106,8 +115,8 @@ record Replication(int replicas, List<Integer> nodes, int partitions, boolean is
 
     private void requireSame(Structure found, Spec wanted) {
         Spec spec = found.spec();
-        Preconditions.checkArgument(spec.kind() == wanted.kind(), "'%s' is a %s, not a %s", spec.name(), spec.kind().noun(),
-                wanted.kind().noun());
+        Preconditions.checkArgument(spec.kind() == wanted.kind(), "'%s' is %s, not %s", spec.name(), spec.kind().withArticle(),
+                wanted.kind().withArticle());
         Preconditions.checkArgument(spec.codecs().equals(wanted.codecs()), "'%s' was created with the codecs %s, not %s", spec.name(),
                 spec.codecs(), wanted.codecs());
         Preconditions.checkArgument(replicas == 0 || replicas == found.replicas(), "'%s' was created with %s replicas, not %s", spec.name(),

@@ -27,12 +27,16 @@ public final class StructureInfo {
         LOCK,
         /// A heap that the client cannot open as a structure: a program's own, one that is being created, or a part of a cluster's
         /// structure when the client is connected to that node alone.
-        OTHER;
+        OTHER,
+        /// A [ReplicatedObject].
+        OBJECT,
+        /// A [RemoteSortedMap].
+        SORTED_MAP;
 
         /// Its name in lower case.
         @Override
         public String toString() {
-            return name().toLowerCase(Locale.ROOT);
+            return name().toLowerCase(Locale.ROOT).replace('_', '-');
         }
     }
 
@@ -59,7 +63,8 @@ public final class StructureInfo {
         return kind;
     }
 
-    /// The names of a map's codecs for keys and values, or of a queue's codec. [Codec#raw] opens it without those codecs.
+    /// The names of a map's codecs for keys and values, or of a queue's codec. [Codec#raw] opens it without those codecs. For an
+    /// object they are the names of its type and of that type's two codecs.
     public List<String> codecs() {
         return shape.codecs;
     }

@@ -30,6 +30,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
 import java.util.logging.Logger;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -142,6 +143,12 @@ public final class Groups implements AutoCloseable {
                     entry.getValue().proposer.replica().contents() instanceof Structures structures ? structures.storedBytes() : 0,
                     members(entry.getValue()).stream().map(Names::node).sorted().toList());
         }).toList();
+    }
+
+    /// The groups whose structures at this node meet a condition.
+    public List<Integer> where(Predicate<Structures> condition) {
+        return running.entrySet().stream().filter(entry -> entry.getValue().proposer.replica().contents() instanceof Structures structures
+                && condition.test(structures)).map(Map.Entry::getKey).toList();
     }
 
     /// Sees that a replica of the group runs here.
@@ -316,6 +323,7 @@ public final class Groups implements AutoCloseable {
             one.proposer.replica().stop();
         });
         node.tables().close();
+        node.objects().close();
         try {
             server.close();
         } catch (IOException e) {

@@ -2,11 +2,13 @@ package io.leasehold.replication.raft;
 
 import io.leasehold.replication.state.Entry;
 import io.leasehold.replication.state.Held;
+import io.leasehold.replication.state.HeldObject;
 import io.leasehold.replication.state.Structures;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
 import io.leasehold.structures.internal.replicated.protocol.Command;
 import io.leasehold.structures.internal.replicated.protocol.Encoder;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
+import io.leasehold.structures.internal.replicated.protocol.Request;
 import io.leasehold.structures.internal.replicated.protocol.Response;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
 import java.io.IOException;
@@ -114,6 +116,25 @@ public final class Proposer {
         Held held = replica.find(slot);
         return held == null ? redirect() : new Response(Math.max(replica.timeMicros(), node.wallMicros()),
                 new Answer.Authority(authority.term(), authority.untilNanos() - node.clock().getAsLong(), held.heap()));
+    }
+
+    /// Runs a query on this node's copy of an object. That has all writes that were acknowledged before the query came if an authority has
+    /// lasted since, or if an entry has been committed since. It holds only committed writes, so the authority need not outlast the query.
+    public CompletableFuture<Response> query(Request.Query query, Spec spec) {
+        int slot = query.slot();
+        CompletableFuture<Response> proof = query.trustsClocks() ? authorise(slot, spec)
+                : propose(Command.repeatable(slot, new Operation.Count()), spec, 0);
+        CompletableFuture<Response> result = proof.thenCompose(response -> switch (response.answer()) {
+            case Answer.Authority authority when authority.remainingNanos() <= 0 ->
+                query(new Request.Query(slot, false, query.operation()), spec);
+            case Answer.Authority _, Answer.Value _ -> replica.find(slot) instanceof HeldObject object
+                    ? object.query(query.operation()).thenApply(answer -> new Response(replica.timeMicros(), answer))
+                    : CompletableFuture.completedFuture(redirect());
+            default -> proof;
+        });
+        // A dependent stage does not pass a cancellation back.
+        CompletableFuture<Response> _ = result.whenComplete((_, _) -> proof.cancel(false));
+        return result;
     }
 
     /// Waits until a queue may have an element, or room.

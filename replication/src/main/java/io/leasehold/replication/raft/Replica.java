@@ -170,7 +170,8 @@ public final class Replica extends BaseStateMachine {
         lock.lock();
         try {
             discard();
-            Machine fresh = new Machine(group == Place.CATALOGUE.group() ? new Catalogue() : new Structures(node.tables()));
+            Machine fresh = new Machine(group == Place.CATALOGUE.group() ? new Catalogue()
+                    : new Structures(node.tables(), node.objects()));
             TermIndex position = snapshots.load(fresh);
             if (position != null) {
                 setLastAppliedTermIndex(position);

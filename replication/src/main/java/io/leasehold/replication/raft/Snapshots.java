@@ -98,7 +98,7 @@ final class Snapshots {
                 written = new Written(position, MD5FileUtil.computeMd5ForFile(draft.toFile()));
             } catch (CancellationException _) {
                 logBytes.addAndGet(coveredBytes);
-            } catch (IOException | RuntimeException e) {
+            } catch (IOException | RuntimeException | Error e) {
                 LOG.log(Level.WARNING, "could not write {0}, so the log goes on growing: {1}", draft, e);
             } finally {
                 image.release();

@@ -1,5 +1,6 @@
 package io.leasehold.replication.raft;
 
+import io.leasehold.replication.objects.ObjectHost;
 import io.leasehold.replication.state.Tables;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -15,8 +16,8 @@ import java.util.random.RandomGenerator;
 /// @param wallClock for the time of the log
 /// @param room how much more the replicas of a group may store
 /// @param onFailure stops the node, because a replica cannot go on
-public record Surroundings(Tables tables, LongSupplier clock, InstantSource wallClock, RandomGenerator random, IntToLongFunction room,
-        Consumer<Throwable> onFailure) {
+public record Surroundings(Tables tables, ObjectHost objects, LongSupplier clock, InstantSource wallClock, RandomGenerator random,
+        IntToLongFunction room, Consumer<Throwable> onFailure) {
     long wallMicros() {
         return ChronoUnit.MICROS.between(Instant.EPOCH, wallClock.instant());
     }

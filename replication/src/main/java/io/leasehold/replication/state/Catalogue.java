@@ -121,8 +121,8 @@ public final class Catalogue extends Contents {
     private @Nullable Structure destroy(Spec.Kind kind, String name) {
         Structure structure = byName.get(name);
         if (structure != null) {
-            Preconditions.checkArgument(structure.spec().kind() == kind, "'%s' is a %s, not a %s; nothing was destroyed", name,
-                    structure.spec().kind().noun(), kind.noun());
+            Preconditions.checkArgument(structure.spec().kind() == kind, "'%s' is %s, not %s; nothing was destroyed", name,
+                    structure.spec().kind().withArticle(), kind.withArticle());
             byName.remove(name);
             structure.places().forEach(byPlace::remove);
         }

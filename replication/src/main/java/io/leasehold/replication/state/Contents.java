@@ -1,7 +1,9 @@
 package io.leasehold.replication.state;
 
 import io.leasehold.structures.internal.replicated.protocol.Answer;
+import io.leasehold.structures.internal.replicated.protocol.Command;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
+import java.util.List;
 import java.util.function.Supplier;
 
 /// What a group holds. Only the applier uses these methods.
@@ -14,6 +16,11 @@ public abstract sealed class Contents permits Catalogue, Structures {
     }
 
     abstract Answer execute(int slot, Operation operation, Moment now);
+
+    /// Runs an entry's commands for the object in a slot, and returns an answer for each.
+    List<Answer> invoke(int slot, List<Command> commands, Moment now) {
+        return commands.stream().map(command -> execute(slot, command.operation(), now)).toList();
+    }
 
     /// Ends an entry: afterwards clients can read all its changes.
     void flush() {

@@ -1,25 +1,25 @@
 package io.leasehold.replication.state;
 
+import io.leasehold.replication.objects.ObjectHost;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
 import java.util.function.Supplier;
 
 /// One structure in a group. Only the applier changes it, and other threads may use the public methods.
-public abstract sealed class Held permits HeldMap, HeldQueue, HeldMemory {
+public abstract sealed class Held permits HeldTable, HeldObject {
     final Entry.Attach origin;
-    final Rows rows;
 
-    Held(Entry.Attach origin, Tables tables) {
+    Held(Entry.Attach origin) {
         this.origin = origin;
-        rows = new Rows(tables, origin.spec(), origin.seed());
     }
 
-    static Held create(Entry.Attach origin, Tables tables) {
+    static Held create(Entry.Attach origin, Tables tables, ObjectHost host) {
         return switch (origin.spec().kind()) {
             case MAP -> new HeldMap(origin, tables);
             case QUEUE -> new HeldQueue(origin, tables);
             case COUNTER, MEMORY -> new HeldMemory(origin, tables);
+            case OBJECT, SORTED_MAP -> new HeldObject(origin, tables, host);
         };
     }
 
@@ -27,10 +27,8 @@ public abstract sealed class Held permits HeldMap, HeldQueue, HeldMemory {
         return origin.spec();
     }
 
-    /// The name of the heap that clients read.
-    public String heap() {
-        return rows.heap();
-    }
+    /// The name of the heap that clients read; empty if there is none.
+    public abstract String heap();
 
     /// Whether a blocked caller should try again.
     public boolean isReady(boolean forRoom) {
@@ -51,14 +49,16 @@ public abstract sealed class Held permits HeldMap, HeldQueue, HeldMemory {
         return new Answer.Invalid(operation.getClass().getSimpleName() + " does not fit '" + spec().name() + "'");
     }
 
-    Image capture() {
-        return rows.capture();
+    /// Ends an entry.
+    void flush() {
     }
+
+    abstract Image capture();
 
     abstract void load(Supplier<byte[]> records);
 
-    /// What its rows take of the node.
-    public long storedBytes() {
-        return rows.storedBytes();
-    }
+    /// What its contents take of the node.
+    public abstract long storedBytes();
+
+    abstract void destroy();
 }

@@ -5,7 +5,6 @@ import io.leasehold.structures.internal.replicated.protocol.Edit;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.replicated.protocol.Row;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.NavigableSet;
@@ -14,7 +13,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// A map, or one partition of it.
-final class HeldMap extends Held {
+final class HeldMap extends HeldTable {
     /// An entry removes at most so many expired keys, so that a wave of them does not hold up writes.
     private static final int EXPIRED_MAX = 1024;
 
@@ -58,12 +57,7 @@ final class HeldMap extends Held {
             if (answerBytes > Operation.BATCH_BYTES && !outcomes.isEmpty()) {
                 break;
             }
-            boolean isMet = switch (edit.condition()) {
-                case ALWAYS -> true;
-                case ABSENT -> row == null;
-                case PRESENT -> row != null;
-                case EQUAL -> row != null && Arrays.equals(edit.digest(), Edit.digestOf(Row.value(row)));
-            };
+            boolean isMet = edit.isMetBy(row == null ? null : Row.value(row));
             if (isMet && edit.action() != Edit.Action.KEEP) {
                 byte[] next = edit.action() == Edit.Action.REMOVE ? null
                         : Row.of(edit.lifeMicros() == 0 ? 0 : now.timeMicros + edit.lifeMicros(), edit.value());

@@ -11,7 +11,7 @@ import java.util.function.LongUnaryOperator;
 import java.util.function.Supplier;
 
 /// Memory, or the one word of a counter.
-final class HeldMemory extends Held {
+final class HeldMemory extends HeldTable {
     HeldMemory(Entry.Attach origin, Tables tables) {
         super(origin, tables);
     }

@@ -19,7 +19,7 @@ import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 
 /// A queue. Each element is a row under its id, and the lowest id that waits is the head, so one that comes back is taken first.
-final class HeldQueue extends Held {
+final class HeldQueue extends HeldTable {
     private final RangeSet<Long> waiting = TreeRangeSet.create();
     /// By their ids, the one that lapses first at the front.
     private final SequencedMap<Long, Claim> claims = new LinkedHashMap<>();

@@ -29,8 +29,9 @@ final class KeptAnswers {
 
     @SuppressWarnings("ArrayRecordComponent") // It is not copied, and no code compares these.
     private record Kept(UUID lane, long sequence, long timeMicros, byte[] answer) {
+        /// The text of a failure may differ between replicas, which must all forget the same lanes.
         long bytes() {
-            return (long) LANE_BYTES + answer.length;
+            return (long) LANE_BYTES + (answer[0] == Answer.Failed.CODE ? 0 : answer.length);
         }
     }
 
@@ -56,6 +57,11 @@ final class KeptAnswers {
     private void put(Kept kept) {
         Kept replaced = byLane.putLast(kept.lane, kept);
         bytes += kept.bytes() - (replaced == null ? 0 : replaced.bytes());
+    }
+
+    /// When the oldest answer is due to be forgotten.
+    long dueMicros() {
+        return byLane.isEmpty() ? Long.MAX_VALUE : byLane.firstEntry().getValue().timeMicros + AGE_MICROS_MAX + 1;
     }
 
     void forgetOld(long timeMicros) {

@@ -5,8 +5,14 @@ import io.leasehold.structures.internal.replicated.protocol.Answer;
 import io.leasehold.structures.internal.replicated.protocol.Command;
 import io.leasehold.structures.internal.replicated.protocol.Decoder;
 import io.leasehold.structures.internal.replicated.protocol.Encoder;
+import io.leasehold.structures.internal.replicated.protocol.Operation;
 import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.SequencedMap;
+import java.util.TreeMap;
 import java.util.function.Supplier;
 
 /// Applies a group's entries to its contents, each command once. Only the applier changes it.
@@ -40,8 +46,13 @@ public final class Machine {
             pieces.clear();
         }
         List<Answer> answers = new ArrayList<>(entry.items().size());
+        Map<Integer, SequencedMap<Integer, Command>> invocations = new TreeMap<>();
         for (Entry.Item item : entry.items()) {
             answers.add(switch (item) {
+                case Entry.Run(Command command) when command.operation() instanceof Operation.Invoke -> {
+                    invocations.computeIfAbsent(command.slot(), _ -> new LinkedHashMap<>()).put(answers.size(), command);
+                    yield new Answer.Unsure();
+                }
                 case Entry.Run(Command command) -> run(command, now);
                 case Entry.Piece piece -> add(piece, now);
                 case Entry.Authorise _ -> new Answer.Value(0);
@@ -51,6 +62,11 @@ public final class Machine {
                 }
             });
         }
+        // An object gets all its commands at once, so that those which commute can run in parallel.
+        invocations.forEach((slot, commands) -> {
+            Iterator<Answer> results = contents.invoke(slot, List.copyOf(commands.values()), now).iterator();
+            commands.keySet().forEach(position -> answers.set(position, results.next()));
+        });
         contents.flush();
         return answers;
     }
@@ -65,7 +81,8 @@ public final class Machine {
         }
         Command command = Decoder.read(Bytes.concat(pieces.toArray(byte[][]::new)), Command::decode);
         pieces.clear();
-        return run(command, now);
+        return command.operation() instanceof Operation.Invoke ? contents.invoke(command.slot(), List.of(command), now).getFirst()
+                : run(command, now);
     }
 
     private Answer run(Command command, Moment now) {

@@ -12,6 +12,10 @@ final class Moment {
         this.roomBytes = roomBytes;
     }
 
+    long roomBytes() {
+        return roomBytes;
+    }
+
     /// Takes room for a change, and returns whether there was enough. A change that does not grow always fits.
     boolean reserve(long bytes) {
         if (bytes > 0 && bytes > roomBytes) {

@@ -3,7 +3,9 @@ package io.leasehold.replication.state;
 import com.google.common.collect.Range;
 import com.google.common.collect.RangeSet;
 import com.google.common.collect.TreeRangeSet;
+import io.leasehold.replication.objects.ObjectHost;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
+import io.leasehold.structures.internal.replicated.protocol.Command;
 import io.leasehold.structures.internal.replicated.protocol.Decoder;
 import io.leasehold.structures.internal.replicated.protocol.Encoder;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
@@ -23,6 +25,7 @@ public final class Structures extends Contents {
     private static final long EMPTY_BYTES = 64 << 10;
 
     private final Tables tables;
+    private final ObjectHost host;
     /// In the order of the slots, so that all replicas expire alike.
     private final Map<Integer, Held> bySlot = new ConcurrentSkipListMap<>();
     private final RangeSet<Integer> dropped = TreeRangeSet.create();
@@ -30,8 +33,9 @@ public final class Structures extends Contents {
     /// No structure has anything due before this.
     private volatile long dueMicros = Long.MAX_VALUE;
 
-    public Structures(Tables tables) {
+    public Structures(Tables tables, ObjectHost host) {
         this.tables = tables;
+        this.host = host;
     }
 
     public @Nullable Held find(int slot) {
@@ -42,13 +46,21 @@ public final class Structures extends Contents {
         return Set.copyOf(bySlot.keySet());
     }
 
+    public List<HeldObject> objects() {
+        return bySlot.values().stream().filter(HeldObject.class::isInstance).map(HeldObject.class::cast).toList();
+    }
+
+    public boolean hasSuspendedObject() {
+        return objects().stream().anyMatch(object -> object.suspension() != null);
+    }
+
     /// When an entry should next be appended, even an empty one, so that keys expire and claims lapse.
     public long dueMicros() {
         return dueMicros;
     }
 
     public long storedBytes() {
-        return bySlot.values().stream().mapToLong(held -> EMPTY_BYTES + held.rows.storedBytes()).sum();
+        return bySlot.values().stream().mapToLong(held -> EMPTY_BYTES + held.storedBytes()).sum();
     }
 
     @Override
@@ -76,7 +88,7 @@ public final class Structures extends Contents {
     }
 
     private Held add(Entry.Attach attach) {
-        Held held = Held.create(attach, tables);
+        Held held = Held.create(attach, tables, host);
         tables.noteGrowth(EMPTY_BYTES);
         bySlot.put(attach.slot(), held);
         return held;
@@ -98,19 +110,28 @@ public final class Structures extends Contents {
         return held.execute(operation, now);
     }
 
+    @Override
+    List<Answer> invoke(int slot, List<Command> commands, Moment now) {
+        if (bySlot.get(slot) instanceof HeldObject object) {
+            touched.add(object);
+            return object.invoke(commands, now);
+        }
+        return super.invoke(slot, commands, now);
+    }
+
     private void remove(int slot) {
         Held held = bySlot.remove(slot);
         if (held != null) {
             touched.remove(held);
             tables.noteGrowth(-EMPTY_BYTES);
-            held.rows.destroy();
+            held.destroy();
         }
     }
 
     @Override
     void flush() {
         for (Held held : touched) {
-            held.rows.flush();
+            held.flush();
             dueMicros = Math.min(dueMicros, held.dueMicros());
         }
         touched.clear();

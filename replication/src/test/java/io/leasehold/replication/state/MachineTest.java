@@ -3,6 +3,7 @@ package io.leasehold.replication.state;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.primitives.Ints;
+import io.leasehold.replication.objects.ObjectHost;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
 import io.leasehold.structures.internal.replicated.protocol.Command;
@@ -37,7 +38,8 @@ final class MachineTest {
 
     private final Leasehold client = Leasehold.embedded();
     private final Tables tables = new Tables(client.session(), new Random(RunSeed.value()));
-    private Machine machine = new Machine(new Structures(tables));
+    private final ObjectHost host = ObjectHost.load();
+    private Machine machine = new Machine(new Structures(tables, host));
     private long index;
     private long timeMicros = 1;
 
@@ -86,7 +88,7 @@ final class MachineTest {
             meanwhile.run();
         });
         machine.destroy();
-        machine = new Machine(new Structures(tables));
+        machine = new Machine(new Structures(tables, host));
         machine.load(records::remove);
         assertThat(records).isEmpty();
     }

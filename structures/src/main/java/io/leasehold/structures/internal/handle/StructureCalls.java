@@ -1,6 +1,7 @@
 package io.leasehold.structures.internal.handle;
 
 import io.leasehold.structures.Codec;
+import io.leasehold.structures.internal.value.ArrayCodec;
 import java.lang.foreign.MemorySegment;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
@@ -75,9 +76,7 @@ public final class StructureCalls {
     }
 
     public static <T> byte[] encode(Codec<T> codec, T value) {
-        byte[] bytes = new byte[codec.encodedBytes(value)];
-        codec.encode(value, MemorySegment.ofArray(bytes));
-        return bytes;
+        return ArrayCodec.encode(codec, value);
     }
 
     public static int sizeOf(byte[] bytes) {

@@ -6,6 +6,7 @@ import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.Session;
+import io.leasehold.structures.ObjectOperationException;
 import io.leasehold.structures.internal.memory.Durations;
 import io.leasehold.structures.internal.memory.leased.SystemSources;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
@@ -132,7 +133,12 @@ public final class ClusterClient {
         LeaderSearch search = search(place.group(), true, deadline);
         while (true) {
             Command command = new Command(lane.id, lane.sequence, contact(place.group()).timeMicros, place.slot(), operation);
-            Answer answer = send(place.group(), search, new Request.Propose(command)).response().answer();
+            Response response = send(place.group(), search, new Request.Propose(command)).response();
+            Answer answer = response.answer();
+            // A leader that refuses without proposing tells no time, and does not know what has become of an earlier attempt.
+            if (search.isInDoubt() && response.timeMicros() == 0 && (answer instanceof Answer.Full || answer instanceof Answer.Failed)) {
+                throw search.inDoubt("the leader has refused the retry", null);
+            }
             if (!(answer instanceof Answer.Forgotten)) {
                 return answer;
             }
@@ -173,8 +179,10 @@ public final class ClusterClient {
             case Answer.Missing(String detail) -> throw NoSuchNameException.of(deadline.what() + ": " + detail, null);
             case Answer.Invalid(String detail) -> throw new IllegalArgumentException(detail);
             case Answer.Full _ -> throw CapacityException.of(deadline.what() + ": replicated structures may fill half of a node's memory,"
-                    + " and a node that holds this one has reached that, or the principal its quota; remove data, or start the"
-                    + " nodes with more --memory");
+                    + " and a node that holds this one has reached that, or its objects a quarter of its Java heap, or the principal its"
+                    + " quota; remove data, or start the nodes with more --memory or -Xmx");
+            case Answer.Failed(boolean mayHaveChanged, String detail) -> throw new ObjectOperationException(deadline.what(), detail,
+                    mayHaveChanged ? LeaseException.Effect.UNKNOWN : LeaseException.Effect.NONE);
             default -> expected.cast(answer);
         };
     }

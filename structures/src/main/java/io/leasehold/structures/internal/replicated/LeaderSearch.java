@@ -41,6 +41,8 @@ final class LeaderSearch {
     private int rounds;
     private boolean isInDoubt;
     private String obstacle = "no node leads it";
+    /// It says more than the failure of another node does.
+    private @Nullable String suspension;
 
     /// @param leader the node to ask first, or -1
     /// @param changes whether the request may change anything
@@ -75,6 +77,10 @@ final class LeaderSearch {
                 switch (response.answer()) {
                     case Answer.NotLeader(int leader) -> hint = leader;
                     case Answer.Unsure _ -> isInDoubt = changes;
+                    case Answer.Suspended(boolean isLogged, String reason) -> {
+                        isInDoubt |= isLogged;
+                        suspension = "node " + node + " has suspended it, because " + reason;
+                    }
                     default -> {
                         return response;
                     }
@@ -93,7 +99,8 @@ final class LeaderSearch {
 
     private int next(int hint) {
         if (deadline.remainingNanos() <= 0 || (!deadline.waits() && !isInDoubt && deadline.elapsedNanos() > IMPATIENT_NANOS)) {
-            String detail = "no leader with a majority responded in " + deadline.elapsedNanos() / 1_000_000 + " ms (" + obstacle + ")";
+            String detail = suspension != null ? suspension
+                    : "no leader with a majority responded in " + deadline.elapsedNanos() / 1_000_000 + " ms (" + obstacle + ")";
             throw isInDoubt ? inDoubt(detail, null)
                     : NodeUnavailableException.of(deadline.what() + ": " + detail + "; the operation had no effect, so try again", null);
         }

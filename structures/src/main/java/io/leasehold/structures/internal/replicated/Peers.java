@@ -9,6 +9,7 @@ import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.Session;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
 import io.leasehold.structures.internal.replicated.protocol.Layout;
+import io.leasehold.structures.internal.replicated.protocol.Place;
 import io.leasehold.structures.internal.replicated.protocol.Request;
 import io.leasehold.structures.internal.replicated.protocol.Response;
 import java.time.Duration;
@@ -133,6 +134,27 @@ public final class Peers {
         } catch (LeaseException _) {
             return Optional.empty();
         }
+    }
+
+    /// Asks a node which objects it can run. One of a release without objects has no types.
+    ///
+    /// @return empty if it does not respond within about `timeout`
+    public Optional<Answer.Support> support(int node, Duration timeout) {
+        try {
+            links.to(node, timeout);
+            Answer answer = call(node, new Request(cluster, 0, new Request.Types()).encode(), timeout).answer();
+            return Optional.of(answer instanceof Answer.Support support ? support : new Answer.Support(List.of(), List.of()));
+        } catch (LeaseException _) {
+            return Optional.empty();
+        }
+    }
+
+    /// The members that respond, and lack the type with this signature.
+    public List<Integer> lacking(List<String> type) {
+        Map<Integer, CompletableFuture<Optional<Answer.Support>>> asked = Maps.toMap(holders(Place.CATALOGUE.group()),
+                node -> CompletableFuture.supplyAsync(() -> support(node, DESCRIBE_TIMEOUT), Thread::startVirtualThread));
+        return List.copyOf(Maps.filterValues(asked, support -> support.join().filter(said -> !said.types().contains(type)).isPresent())
+                .keySet());
     }
 
     /// Asks several nodes at once, as [#describe] does.

@@ -36,6 +36,21 @@ public sealed interface Answer {
     record Invalid(String detail) implements Answer {
     }
 
+    /// The code of an object's type has thrown.
+    ///
+    /// @param mayHaveChanged whether it had begun to apply an operation
+    /// @param detail may differ between replicas, since the JVM drops the messages of exceptions that it throws often
+    record Failed(boolean mayHaveChanged, String detail) implements Answer {
+        /// The first byte of its encoding.
+        public static final int CODE = 8;
+    }
+
+    /// The leader cannot run the object, and another replica may be able to.
+    ///
+    /// @param isLogged whether the command is in the log, so that other replicas apply it
+    record Suspended(boolean isLogged, String reason) implements Answer {
+    }
+
     /// A number.
     record Value(long value) implements Answer {
     }
@@ -88,6 +103,13 @@ public sealed interface Answer {
     record Progress(int group, int leader, long term, long applied, long storedBytes, List<Integer> voters) {
     }
 
+    /// Which objects a node can run.
+    ///
+    /// @param types the signatures of its types
+    /// @param suspendedGroups the groups in which it has suspended an object
+    record Support(List<List<String>> types, List<Integer> suspendedGroups) implements Answer {
+    }
+
     static Answer decode(Decoder in) {
         int code = in.u8();
         return switch (code) {
@@ -98,6 +120,8 @@ public sealed interface Answer {
             case 5 -> new Missing(in.text());
             case 6 -> new Full();
             case 7 -> new Invalid(in.text());
+            case Failed.CODE -> new Failed(in.bool(), in.text());
+            case 9 -> new Suspended(in.bool(), in.text());
             case 16 -> new Value(in.i64());
             case 17 -> new Data(in.bytes());
             case 18 -> new Edited(in.list(each -> new Outcome(each.bool(), each.bool(), each.bytes())));
@@ -106,6 +130,7 @@ public sealed interface Answer {
             case 21 -> new Authority(in.i64(), in.i64(), in.text());
             case 22 -> new Status(in.i64(), in.i64(), Layout.decode(in),
                     in.list(each -> new Progress(each.i32(), each.i32(), each.i64(), each.i64(), each.i64(), each.list(Decoder::i32))));
+            case 23 -> new Support(in.list(each -> each.list(Decoder::text)), in.list(Decoder::i32));
             default -> throw Decoder.unknown("answer", code);
         };
     }
@@ -119,6 +144,10 @@ public sealed interface Answer {
             case Missing missing -> out.u8(5).text(missing.detail);
             case Full _ -> out.u8(6);
             case Invalid invalid -> out.u8(7).text(invalid.detail);
+            case Failed failed -> out.u8(Failed.CODE).bool(failed.mayHaveChanged).text(failed.detail);
+            case Suspended suspended -> out.u8(9).bool(suspended.isLogged).text(suspended.reason);
+            case Support support -> out.u8(23).list(support.types, (each, type) -> each.list(type, Encoder::text))
+                    .list(support.suspendedGroups, Encoder::i32);
             case Value value -> out.u8(16).i64(value.value);
             case Data data -> out.u8(17).bytes(data.bytes);
             case Edited edited -> out.u8(18)

@@ -4,8 +4,10 @@ import com.google.common.base.Preconditions;
 import com.google.common.hash.Hashing;
 import io.leasehold.structures.MapOptions;
 import java.lang.foreign.MemorySegment;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /// What to do with one key of a map.
 ///
@@ -54,7 +56,17 @@ public record Edit(byte[] key, Condition condition, byte[] digest, Action action
         return Hashing.sha256().hashBytes(value.asByteBuffer()).asBytes();
     }
 
-    static Edit decode(Decoder in) {
+    /// Whether the condition holds for a key with this value, or with none.
+    public boolean isMetBy(@Nullable MemorySegment found) {
+        return switch (condition) {
+            case ALWAYS -> true;
+            case ABSENT -> found == null;
+            case PRESENT -> found != null;
+            case EQUAL -> found != null && Arrays.equals(digest, digestOf(found));
+        };
+    }
+
+    public static Edit decode(Decoder in) {
         return new Edit(in.bytes(), decode(CONDITIONS, in), in.bytes(), decode(ACTIONS, in), in.bytes(), in.i64(), in.bool());
     }
 
@@ -66,7 +78,7 @@ public record Edit(byte[] key, Condition condition, byte[] digest, Action action
         return codes.get(code);
     }
 
-    void encode(Encoder out) {
+    public void encode(Encoder out) {
         out.bytes(key).u8(CONDITIONS.indexOf(condition)).bytes(digest).u8(ACTIONS.indexOf(action)).bytes(value).i64(lifeMicros)
                 .bool(wantsValue);
     }

@@ -1,6 +1,7 @@
 package io.leasehold.structures.internal.replicated.protocol;
 
 import com.google.common.base.Preconditions;
+import io.leasehold.structures.ObjectType;
 import java.util.List;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
@@ -78,7 +79,7 @@ public sealed interface Operation {
     record Edits(List<Edit> edits) implements Operation {
     }
 
-    /// Counts a map's entries, or the elements that wait in a queue: `Value`.
+    /// Counts a map's entries, or the elements that wait in a queue: `Value`. For an object it is 0.
     record Count() implements Operation {
     }
 
@@ -130,6 +131,14 @@ public sealed interface Operation {
     record Renew(long receipt, long id) implements Operation {
     }
 
+    /// Applies an operation of an object's type: `Data` or `Failed`. The object keeps the answer, and not its group.
+    record Invoke(byte[] operation) implements Operation {
+        /// Checks the length.
+        public Invoke {
+            Edit.checkLength("an operation", operation.length, ObjectType.BYTES_MAX);
+        }
+    }
+
     static Operation decode(Decoder in) {
         int code = in.u8();
         return switch (code) {
@@ -156,6 +165,7 @@ public sealed interface Operation {
             case 28 -> new Release(in.i64(), in.i64());
             case 29 -> new Renew(in.i64(), in.i64());
             case 30 -> new BrowseAll(in.i64(), in.i32());
+            case 31 -> new Invoke(in.bytes());
             default -> throw Decoder.unknown("operation", code);
         };
     }
@@ -199,6 +209,7 @@ public sealed interface Operation {
             case Remove remove -> out.u8(26).i64(remove.id);
             case Acknowledge acknowledge -> out.u8(27).i64(acknowledge.receipt).list(acknowledge.ids, Encoder::i64);
             case Release release -> out.u8(28).i64(release.receipt).i64(release.id);
+            case Invoke invoke -> out.u8(31).bytes(invoke.operation);
             case Renew renew -> out.u8(29).i64(renew.receipt).i64(renew.id);
         }
     }

@@ -1,5 +1,7 @@
 package io.leasehold.structures.internal.replicated.protocol;
 
+import io.leasehold.structures.ObjectType;
+
 /// A call to a durable node: `version:u8 cluster:i64 group:i32 body`.
 ///
 /// @param cluster the id of the cluster that the caller means; 0 for any
@@ -38,6 +40,21 @@ public record Request(long cluster, int group, Body body) {
     public record Raft(int method, byte[] message) implements Body {
     }
 
+    /// Has the leader run a query on its copy of an object: `Data` or `Failed`.
+    ///
+    /// @param trustsClocks whether an authority proves that the copy is up to date; otherwise the leader commits an entry first
+    @SuppressWarnings("ArrayRecordComponent") // It is not copied, and no code compares requests.
+    public record Query(int slot, boolean trustsClocks, byte[] operation) implements Body {
+        /// Checks the length.
+        public Query {
+            Edit.checkLength("a query", operation.length, ObjectType.BYTES_MAX);
+        }
+    }
+
+    /// Asks any node which objects it can run: `Support`.
+    public record Types() implements Body {
+    }
+
     public static Request decode(byte[] bytes) {
         return Decoder.read(bytes, in -> {
             int version = in.u8();
@@ -57,6 +74,8 @@ public record Request(long cluster, int group, Body body) {
             case 4 -> new Describe();
             case 5 -> new Raft(in.u8(), in.bytes());
             case 6 -> new Names(in.text());
+            case 7 -> new Query(in.i32(), in.bool(), in.bytes());
+            case 8 -> new Types();
             default -> throw Decoder.unknown("request", code);
         };
     }
@@ -70,6 +89,8 @@ public record Request(long cluster, int group, Body body) {
             case Describe _ -> out.u8(4);
             case Raft raft -> out.u8(5).u8(raft.method).bytes(raft.message);
             case Names names -> out.u8(6).text(names.after);
+            case Query query -> out.u8(7).i32(query.slot).bool(query.trustsClocks).bytes(query.operation);
+            case Types _ -> out.u8(8);
         }
         return out.toBytes();
     }

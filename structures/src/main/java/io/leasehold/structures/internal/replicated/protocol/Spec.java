@@ -2,6 +2,7 @@ package io.leasehold.structures.internal.replicated.protocol;
 
 import com.google.common.base.Preconditions;
 import io.leasehold.lease.AccessPolicy;
+import io.leasehold.structures.ObjectType;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Locale;
@@ -9,16 +10,18 @@ import java.util.stream.Stream;
 
 /// What a replicated structure is, apart from where it lies.
 ///
-/// @param codecs the names of a map's two codecs, or of a queue's one
+/// @param codecs the names of a map's two codecs or of a queue's one, or the [#signature] of an object's type
 /// @param capacity the elements that may wait in a queue, or the bytes of a counter or of memory
 /// @param visibilityMicros how long a queue's claim lasts; 0 unless its delivery is acknowledged
 public record Spec(Kind kind, String name, List<String> codecs, long capacity, long visibilityMicros) {
     /// The name of a replica's heap has 255 bytes at most, and includes the structure's.
     public static final int NAME_BYTES_MAX = 200;
+    /// The [#signature] of the type that nodes keep a sorted map in.
+    public static final List<String> SORTED_MAP_TYPE = List.of("leasehold/sorted-map/1", "sorted-operation/1", "sorted-result/1");
 
     /// The kinds of structure, which share one namespace.
     public enum Kind {
-        MAP(1), QUEUE(2), COUNTER(3), MEMORY(4);
+        MAP(1), QUEUE(2), COUNTER(3), MEMORY(4), OBJECT(5), SORTED_MAP(6);
 
         final int code;
 
@@ -31,20 +34,40 @@ public record Spec(Kind kind, String name, List<String> codecs, long capacity, l
         }
 
         public String noun() {
-            return name().toLowerCase(Locale.ROOT);
+            return name().toLowerCase(Locale.ROOT).replace('_', ' ');
+        }
+
+        public String withArticle() {
+            return (this == OBJECT ? "an " : "a ") + noun();
+        }
+
+        /// Whether nodes keep it by the code of an [ObjectType].
+        public boolean isObject() {
+            return this == OBJECT || this == SORTED_MAP;
         }
     }
 
     /// Checks the ranges.
     public Spec {
         Preconditions.checkArgument(isName(name), "the name of a replicated structure must have 1 to %s bytes", NAME_BYTES_MAX);
-        Preconditions.checkArgument(codecs.size() <= 2 && codecs.stream().allMatch(Spec::isName), "the names of the codecs are too long");
+        Preconditions.checkArgument((kind == Kind.OBJECT ? codecs.size() == 3 : codecs.size() <= 2)
+                && codecs.stream().allMatch(Spec::isName), "the names of the codecs or of the type are empty or too long");
         Preconditions.checkArgument(capacity >= 0 && visibilityMicros >= 0 && visibilityMicros <= Edit.LIFE_MICROS_MAX,
                 "the capacity or the visibility is out of range");
     }
 
     public static boolean isName(String name) {
         return !name.isEmpty() && name.getBytes(StandardCharsets.UTF_8).length <= NAME_BYTES_MAX;
+    }
+
+    /// What a client and a node must agree on: the names of a type and of its two codecs.
+    public static List<String> signature(ObjectType<?, ?, ?> type) {
+        return List.of(type.name(), type.operations().name(), type.results().name());
+    }
+
+    /// The signature of an object's type.
+    public List<String> type() {
+        return kind == Kind.SORTED_MAP ? SORTED_MAP_TYPE : codecs;
     }
 
     public static Spec decode(Decoder in) {

@@ -1,0 +1,216 @@
+package io.leasehold.replication.objects;
+
+import com.google.common.base.Ascii;
+import com.google.common.base.Preconditions;
+import com.google.common.base.Throwables;
+import com.google.common.util.concurrent.Uninterruptibles;
+import io.leasehold.structures.Codec;
+import io.leasehold.structures.ObjectType;
+import io.leasehold.structures.internal.replicated.protocol.Answer;
+import io.leasehold.structures.internal.replicated.protocol.Edit;
+import io.leasehold.structures.internal.replicated.protocol.Spec;
+import io.leasehold.structures.internal.value.ArrayCodec;
+import java.io.DataInput;
+import java.io.IOException;
+import java.lang.System.Logger.Level;
+import java.lang.foreign.MemorySegment;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.ReadWriteLock;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
+import java.util.function.Consumer;
+
+/// One replica's state of an object, with the code that works on it. One thread at a time applies and captures, and any may query.
+///
+/// An exception from an operation is its result, since all replicas meet it at the same point. An `Error` or a stall depends on the JVM,
+/// and comes out as an [ExecutionException]. The state is then unknown, and serves nobody any more.
+public final class Instance<S, O, R> {
+    private static final System.Logger LOG = System.getLogger(Instance.class.getName());
+    private static final int DETAIL_LENGTH_MAX = 500;
+    /// Less than a client waits before it asks again.
+    private static final Duration QUERY_WAIT = Duration.ofSeconds(1);
+
+    private final ObjectType<S, O, R> type;
+    private final Codec<O> operations;
+    private final Codec<R> results;
+    private final S state;
+    private final Workers workers;
+    /// Queries see the state between entries only.
+    private final ReadWriteLock lock = new ReentrantReadWriteLock();
+    /// Each object has its own, so that queries which never return starve no other.
+    private final ExecutorService queries = Workers.pool(Math.max(2, Runtime.getRuntime().availableProcessors()));
+    private final AtomicLong finished = new AtomicLong();
+    private volatile long sizeBytes;
+    private volatile boolean isAbandoned;
+
+    /// An operation, and its place among those of the entry.
+    private record Step<O>(int index, O operation) {
+    }
+
+    private Instance(ObjectType<S, O, R> type, S state, Workers workers) {
+        this.type = type;
+        this.state = state;
+        this.workers = workers;
+        operations = type.operations();
+        results = type.results();
+        measure();
+    }
+
+    /// A new object of a type that the host has.
+    public static Instance<?, ?, ?> create(ObjectHost host, Spec spec) throws ExecutionException {
+        return host.workers().<Instance<?, ?, ?>>supervise(() -> create(host.typeOf(spec), host.workers()), () -> 0);
+    }
+
+    private static <S, O, R> Instance<S, O, R> create(ObjectType<S, O, R> type, Workers workers) {
+        return new Instance<>(type, type.create(), workers);
+    }
+
+    /// Another instance of the same type, with the state of a snapshot. It passes on whatever the type throws.
+    public Instance<S, O, R> restore(DataInput in) throws IOException {
+        return new Instance<>(type, type.restore(in), workers);
+    }
+
+    /// What the state took of the heap after the last entry, by the type's estimate.
+    public long sizeBytes() {
+        return sizeBytes;
+    }
+
+    private void measure() {
+        // An absurd estimate must not overflow the node's sums.
+        sizeBytes = Math.clamp(type.sizeBytes(state), 0, 1L << 44);
+    }
+
+    /// Applies operations with the outcome that they would have in the given order.
+    ///
+    /// @param roomBytes how long those that may grow can be together; the others are refused
+    public List<Answer> apply(List<byte[]> requests, long roomBytes) throws ExecutionException {
+        return workers.supervise(() -> {
+            lock.writeLock().lock();
+            try {
+                return applyLocked(requests, roomBytes);
+            } catch (Exception | Error e) {
+                // This comes before the unlock, so no query sees what the failure has left.
+                abandon();
+                throw e;
+            } finally {
+                lock.writeLock().unlock();
+            }
+        }, finished::get);
+    }
+
+    private List<Answer> applyLocked(List<byte[]> requests, long roomBytes) {
+        Answer[] answers = new Answer[requests.size()];
+        List<Step<O>> steps = new ArrayList<>();
+        long leftBytes = roomBytes;
+        for (int i = 0; i < answers.length; i++) {
+            O operation = operations.decode(MemorySegment.ofArray(requests.get(i)));
+            long neededBytes = type.mayGrow(operation) ? Math.max(1, requests.get(i).length) : 0;
+            if (neededBytes > Math.max(0, leftBytes)) {
+                answers[i] = new Answer.Full();
+            } else {
+                leftBytes -= neededBytes;
+                steps.add(new Step<>(i, operation));
+            }
+        }
+        Consumer<Step<O>> run = step -> answers[step.index] = change(step.operation);
+        if (workers.isSerial()) {
+            steps.forEach(run);
+        } else {
+            Waves.of(steps, this::commute).forEach(wave -> workers.runAll(wave, run));
+        }
+        measure();
+        return List.of(answers);
+    }
+
+    private boolean commute(Step<O> first, Step<O> second) {
+        try {
+            return type.commute(first.operation, second.operation);
+        } catch (RuntimeException e) {
+            LOG.log(Level.DEBUG, "two operations run in order, because their type cannot compare them", e);
+            return false;
+        }
+    }
+
+    private Answer change(O operation) {
+        Preconditions.checkState(!isAbandoned, "the state was abandoned");
+        boolean hasBegun = false;
+        try {
+            type.check(state, operation);
+            hasBegun = true;
+            return encode(type.apply(state, operation));
+        } catch (Exception e) {
+            // An Error is no result, even if the type has wrapped it.
+            Throwables.getCausalChain(e).forEach(cause -> Throwables.throwIfInstanceOf(cause, Error.class));
+            return failed(e, hasBegun);
+        } finally {
+            finished.incrementAndGet();
+        }
+    }
+
+    private Answer encode(R result) {
+        byte[] bytes = ArrayCodec.encode(results, Objects.requireNonNull(result, "the result is null"));
+        Edit.checkLength("a result", bytes.length, ObjectType.BYTES_MAX);
+        return new Answer.Data(bytes);
+    }
+
+    static Answer failed(Throwable thrown, boolean mayHaveChanged) {
+        LOG.log(Level.DEBUG, "an operation on an object has failed", thrown);
+        return new Answer.Failed(mayHaveChanged, describe(thrown));
+    }
+
+    /// The class and the message of a failure, for a client.
+    public static String describe(Throwable thrown) {
+        return Ascii.truncate(thrown.toString(), DETAIL_LENGTH_MAX, "...");
+    }
+
+    /// Runs a query in the background. The answer is `Unsure` if the client should ask again.
+    public CompletableFuture<Answer> query(byte[] request) {
+        return CompletableFuture.supplyAsync(() -> {
+            if (isAbandoned || !Uninterruptibles.tryLockUninterruptibly(lock.readLock(), QUERY_WAIT)) {
+                return new Answer.Unsure();
+            }
+            try {
+                return isAbandoned ? new Answer.Unsure() : queryLocked(request);
+            } finally {
+                lock.readLock().unlock();
+            }
+        }, queries);
+    }
+
+    private Answer queryLocked(byte[] request) {
+        try {
+            O operation = operations.decode(MemorySegment.ofArray(request));
+            // A change would otherwise pass the policy as a read, and reach one replica alone.
+            Preconditions.checkArgument(type.isQuery(operation), "the client takes a change for a query");
+            type.check(state, operation);
+            return encode(type.apply(state, operation));
+        } catch (Exception | Error e) {
+            // A query has changed nothing, however it fails.
+            return failed(e, false);
+        }
+    }
+
+    /// Captures the state. A failure leaves it as it was.
+    public ObjectType.Snapshot capture() throws ExecutionException {
+        return workers.supervise(() -> {
+            // If the applier has given up on this, the lock still keeps it from changing the state.
+            lock.readLock().lock();
+            try {
+                return Objects.requireNonNull(type.snapshot(state), "the snapshot is null");
+            } finally {
+                lock.readLock().unlock();
+            }
+        }, () -> 0);
+    }
+
+    /// Starts no further operation or query.
+    public void abandon() {
+        isAbandoned = true;
+    }
+}

@@ -1,0 +1,111 @@
+package io.leasehold.replication.objects;
+
+import com.google.common.base.Preconditions;
+import io.leasehold.structures.ObjectType;
+import io.leasehold.structures.internal.replicated.protocol.Answer;
+import io.leasehold.structures.internal.replicated.protocol.Spec;
+import java.lang.foreign.MemorySegment;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.ServiceConfigurationError;
+import java.util.ServiceLoader;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/// What the objects of one node share: their types, their threads and their part of the Java heap. Thread-safe.
+public final class ObjectHost implements AutoCloseable {
+    /// The system property that says on how many threads an entry's operations run. With 1 they run in the order of the log.
+    public static final String THREADS = "leasehold.objects.threads";
+    private static final int THREADS_MAX = 1024;
+    private static final Duration STALL_MAX = Duration.ofSeconds(10);
+    /// Objects may fill this part of the heap. The rest is for snapshots, kept answers, calls and the collector.
+    private static final int HEAP_PART = 4;
+
+    private final Map<List<String>, ObjectType<?, ?, ?>> types = new HashMap<>();
+    private final Workers workers;
+    private final long heapBytesMax;
+    private final AtomicLong heapBytes = new AtomicLong();
+
+    /// @param stallMax how long the code of a type may run without finishing an operation
+    /// @throws IllegalArgumentException if two types have the same names
+    public ObjectHost(List<ObjectType<?, ?, ?>> all, int threads, Duration stallMax, long heapBytesMax) {
+        for (ObjectType<?, ?, ?> type : all) {
+            ObjectType<?, ?, ?> rival = types.put(Spec.signature(type), type);
+            Preconditions.checkArgument(rival == null, "the object types %s and %s have the same name, %s", type.getClass().getName(),
+                    rival == null ? "" : rival.getClass().getName(), type.name());
+        }
+        this.heapBytesMax = heapBytesMax;
+        workers = new Workers(threads, stallMax);
+    }
+
+    /// A host of the types on the class path.
+    ///
+    /// @throws IllegalArgumentException if one cannot be loaded, or [#THREADS] is out of range
+    public static ObjectHost load() {
+        String wanted = System.getProperty(THREADS, String.valueOf(Math.min(THREADS_MAX, Runtime.getRuntime().availableProcessors())));
+        int threads = wanted.matches("[0-9]{1,4}") ? Integer.parseInt(wanted) : 0;
+        Preconditions.checkArgument(threads >= 1 && threads <= THREADS_MAX, "%s is '%s', and must be 1 to %s", THREADS, wanted,
+                THREADS_MAX);
+        try {
+            List<ObjectType<?, ?, ?>> found = new ArrayList<>();
+            ServiceLoader.load(ObjectType.class).forEach(found::add);
+            return new ObjectHost(found, threads, STALL_MAX, Runtime.getRuntime().maxMemory() / HEAP_PART);
+        } catch (ServiceConfigurationError | LinkageError e) {
+            throw new IllegalArgumentException("an object type on the class path cannot be loaded: " + e, e);
+        }
+    }
+
+    /// The signatures of the types.
+    public List<List<String>> signatures() {
+        return List.copyOf(types.keySet());
+    }
+
+    /// Why this node cannot run an object; `null` if it has the type.
+    public @Nullable String lack(Spec spec) {
+        return types.containsKey(spec.type()) ? null : "its class path lacks the type and codecs " + spec.type();
+    }
+
+    ObjectType<?, ?, ?> typeOf(Spec spec) {
+        return Objects.requireNonNull(types.get(spec.type()));
+    }
+
+    Workers workers() {
+        return workers;
+    }
+
+    public void noteGrowth(long bytes) {
+        heapBytes.addAndGet(bytes);
+    }
+
+    /// Examines a change before the leader proposes it. The log thus holds only what some version of the type can decode, and a replica
+    /// that cannot knows that its own code is at fault.
+    ///
+    /// @param exceedsQuota is asked if the change may grow
+    /// @return `null` if it may be proposed
+    public @Nullable Answer refusal(Spec spec, byte[] operation, BooleanSupplier exceedsQuota) {
+        boolean mayGrow;
+        try {
+            mayGrow = mayGrow(typeOf(spec), operation);
+        } catch (Exception | Error e) {
+            return Instance.failed(e, false);
+        }
+        return mayGrow && (heapBytes.get() + operation.length > heapBytesMax || exceedsQuota.getAsBoolean()) ? new Answer.Full() : null;
+    }
+
+    private static <O> boolean mayGrow(ObjectType<?, O, ?> type, byte[] bytes) {
+        O operation = type.operations().decode(MemorySegment.ofArray(bytes));
+        Preconditions.checkArgument(!type.isQuery(operation), "the client takes a query for a change");
+        return type.mayGrow(operation);
+    }
+
+    /// Ends all waits for the code of types.
+    @Override
+    public void close() {
+        workers.close();
+    }
+}

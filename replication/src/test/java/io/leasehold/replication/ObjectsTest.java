@@ -1,0 +1,232 @@
+package io.leasehold.replication;
+
+import static io.leasehold.replication.TestCluster.LONG;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.common.collect.Maps;
+import io.leasehold.lease.AccessDeniedException;
+import io.leasehold.lease.AccessPolicy;
+import io.leasehold.lease.AccessRight;
+import io.leasehold.lease.CapacityException;
+import io.leasehold.lease.LeaseException;
+import io.leasehold.lease.NoSuchNameException;
+import io.leasehold.lease.NodeOptions;
+import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.lease.OutcomeUnknownException;
+import io.leasehold.lease.Quota;
+import io.leasehold.lease.SessionOptions;
+import io.leasehold.replication.Ledger.Step;
+import io.leasehold.replication.Ledger.Verb;
+import io.leasehold.structures.Codec;
+import io.leasehold.structures.KeyOrder;
+import io.leasehold.structures.Leasehold;
+import io.leasehold.structures.ObjectBuilder;
+import io.leasehold.structures.ObjectOperationException;
+import io.leasehold.structures.ObjectType;
+import io.leasehold.structures.RemoteSortedMap;
+import io.leasehold.structures.ReplicatedObject;
+import io.leasehold.structures.internal.replicated.ClusterClient;
+import java.io.IOException;
+import java.net.URL;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.Enumeration;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Objects as their users and operators meet them, on nodes in this process.
+@Timeout(180)
+final class ObjectsTest {
+    private static final Ledger LEDGER = new Ledger();
+    private static final Step MIX = Step.of(Verb.MIX, 0);
+    private static final Step READ = Step.of(Verb.READ, 0);
+    private static final int GROUP = 1;
+
+    @TempDir
+    Path root;
+
+    /// Starts a node that finds no type but the sorted map's.
+    private static void startWithoutLedger(TestCluster cluster, int node) {
+        ClassLoader usual = Thread.currentThread().getContextClassLoader();
+        Thread.currentThread().setContextClassLoader(new ClassLoader(usual) {
+            @Override
+            public Enumeration<URL> getResources(String name) throws IOException {
+                return Collections.enumeration(Collections.list(usual.getResources(name)).stream()
+                        .filter(url -> !url.getPath().endsWith("test-classes/META-INF/services/" + ObjectType.class.getName())).toList());
+            }
+        });
+        try {
+            cluster.start(node);
+        } finally {
+            Thread.currentThread().setContextClassLoader(usual);
+        }
+    }
+
+    private static long applied(Leasehold client) {
+        return ClusterClient.of(client.session(), LONG).peers().describe(0, LONG).orElseThrow().replicas().getLast().applied();
+    }
+
+    @Test
+    void failuresSayWhetherTheyTookEffect_andQueriesNeedNoEntry() {
+        try (Leasehold client = Leasehold.embedded(root)) {
+            assertThatThrownBy(client.object("ledger", LEDGER)::open).isInstanceOf(NoSuchNameException.class);
+            ReplicatedObject<Step, Long> ledger = client.object("ledger", LEDGER).replicas(1).open();
+            assertThat(ledger.apply(MIX)).isOne();
+            assertFails(ledger, Step.of(Verb.REFUSE, 0), LeaseException.Effect.NONE, "IllegalArgumentException: refused");
+            assertFails(ledger, Step.of(Verb.READ, 99), LeaseException.Effect.NONE, "ArrayIndexOutOfBoundsException");
+            assertFails(ledger, Step.of(Verb.THROW_HALFWAY, 0), LeaseException.Effect.UNKNOWN, "IllegalStateException: halfway");
+
+            long before = applied(client);
+            IntStream.range(0, 200).forEach(_ -> assertThat(ledger.apply(READ)).isEqualTo(32));
+            assertThat(applied(client) - before).as("entries for authorities").isLessThan(100);
+            before = applied(client);
+            ReplicatedObject<Step, Long> logged = client.object("ledger", LEDGER).readsThroughLog().open();
+            IntStream.range(0, 10).forEach(_ -> assertThat(logged.apply(READ)).isEqualTo(32));
+            assertThat(applied(client) - before).isGreaterThanOrEqualTo(9);
+
+            assertThatIllegalArgumentException().isThrownBy(client.counter("ledger")::open).withMessageContaining("is an object, not a");
+            client.destroy(client.describe("ledger").orElseThrow());
+            assertThatThrownBy(() -> ledger.apply(MIX)).isInstanceOf(NoSuchNameException.class);
+            assertThatThrownBy(() -> ledger.apply(READ)).isInstanceOf(NoSuchNameException.class);
+        }
+    }
+
+    private static void assertFails(ReplicatedObject<Step, Long> ledger, Step step, LeaseException.Effect effect, String thrown) {
+        assertThatThrownBy(() -> ledger.apply(step)).isInstanceOfSatisfying(ObjectOperationException.class, e -> {
+            assertThat(e.effect()).isEqualTo(effect);
+            assertThat(e.thrown()).contains(thrown);
+        });
+    }
+
+    @Test
+    void thePolicyAndQuotasApply() {
+        AccessPolicy policy = new AccessPolicy() {
+            @Override
+            public boolean allows(String principal, Target target, Set<AccessRight> rights) {
+                return !principal.equals("stranger") && !(principal.equals("reader") && rights.contains(AccessRight.WRITE));
+            }
+
+            @Override
+            public Quota quota(String principal) {
+                return principal.equals("shop") ? new Quota(1 << 20, 10, 1000) : Quota.UNLIMITED;
+            }
+        };
+        try (TestCluster cluster = new TestCluster(root, 1, NodeOptions.ofMemory(64 << 20).withPolicy(policy))) {
+            Function<String, ObjectBuilder<RemoteSortedMap<Integer, byte[]>>> as = principal -> cluster
+                    .connect(SessionOptions.defaults().withPrincipal(principal)).sortedMap("map", KeyOrder.INT, Codec.BYTES);
+            RemoteSortedMap<Integer, byte[]> own = as.apply("shop").replicas(1).open();
+            byte[] value = new byte[64 << 10];
+            assertThatThrownBy(() -> IntStream.range(0, 17).forEach(key -> own.put(key, value))).isInstanceOf(CapacityException.class);
+            assertThat(own.size()).isBetween(10, 16);
+            own.pollFirstEntry();
+            own.put(0, value);
+
+            RemoteSortedMap<Integer, byte[]> read = as.apply("reader").open();
+            assertThat(read.firstKey()).isZero();
+            assertThatThrownBy(read::pollFirstEntry).isInstanceOf(AccessDeniedException.class);
+            assertThatThrownBy(as.apply("stranger").open()::firstKey).isInstanceOf(AccessDeniedException.class);
+        }
+    }
+
+    @Tag("long")
+    @Test
+    void aFullNodeRefusesGrowth_andItsObjectsCanShrink() {
+        try (TestCluster cluster = new TestCluster(root, 1, NodeOptions.ofMemory(32 << 20))) {
+            RemoteSortedMap<Integer, byte[]> map = cluster.connect().sortedMap("map", KeyOrder.INT, Codec.BYTES).replicas(1).open();
+            Map<Integer, byte[]> entries = Maps.toMap(IntStream.range(0, 20).boxed().toList(), _ -> new byte[1 << 20]);
+            assertThatThrownBy(() -> map.putAll(entries)).isInstanceOfSatisfying(CapacityException.class,
+                    e -> assertThat(e.effect()).isEqualTo(LeaseException.Effect.UNKNOWN));
+            assertThat(map.size()).isEqualTo(15);
+            map.headMap(2).clear();
+            map.put(99, entries.get(0));
+            cluster.restartAll();
+            assertThat(map.values()).hasSize(14).allMatch(value -> value.length == 1 << 20);
+        }
+    }
+
+    @Tag("long")
+    @Test
+    void aPoisonOperationSuspendsOnlyItsObject_alsoAtReplay_untilTheCauseIsMended() {
+        try (TestCluster cluster = new TestCluster(root, 1)) {
+            Leasehold client = cluster.connect();
+            var counter = client.counter("counter").timeout(LONG).replicas(1).open();
+            ReplicatedObject<Step, Long> patient = client.object("ledger", LEDGER).timeout(LONG).replicas(1).open();
+            ReplicatedObject<Step, Long> ledger = client.object("ledger", LEDGER).timeout(Duration.ofSeconds(2)).open();
+            patient.apply(MIX);
+            Ledger.OVERFLOWS_LEFT.set(2);
+            assertThatThrownBy(() -> ledger.apply(Step.of(Verb.OVERFLOW, 0))).isInstanceOf(OutcomeUnknownException.class)
+                    .hasMessageContaining("StackOverflowError");
+            cluster.restartAll();
+            assertThat(counter.incrementAndGet()).isOne();
+            assertThatThrownBy(() -> ledger.apply(MIX)).isInstanceOf(LeaseException.class).hasMessageContaining("StackOverflowError");
+            cluster.restartAll();
+            assertThat(patient.apply(READ)).isEqualTo(31 * 31 + 1);
+        }
+    }
+
+    @Tag("long")
+    @Test
+    void aMemberWithoutTheTypeLeadsNoObject_andLosesNothing() {
+        try (TestCluster cluster = new TestCluster(root, 3)) {
+            Leasehold client = cluster.connect();
+            ReplicatedObject<Step, Long> ledger = client.object("ledger", LEDGER).timeout(LONG).replicasOn(0, 1, 2).open();
+            var filler = client.map("filler", Codec.INT, Codec.BYTES).timeout(LONG).replicasOn(0, 1, 2).open();
+            ledger.apply(MIX);
+            cluster.stop(0);
+            startWithoutLedger(cluster, 0);
+            TestCluster.awaitInSync(client, GROUP, 0, 1, 2);
+            assertThatIllegalArgumentException().isThrownBy(client.object("other", LEDGER).replicas(1)::open)
+                    .withMessageContaining("the nodes [0] lack the type");
+            assertThat(ledger.apply(MIX)).isEqualTo(32);
+            IntStream.range(0, 24).forEach(_ -> filler.put(0, new byte[1 << 20]));
+
+            // A new member gets the object by a snapshot, and is the only one left in the end.
+            client.members().add(3, cluster.reserve());
+            startWithoutLedger(cluster, 3);
+            TestCluster.awaitInSync(client, 0, 0, 1, 2, 3);
+            // The handles must hear of the new member while they still reach an old one.
+            var late = client.map("filler", Codec.INT, Codec.BYTES).timeout(LONG).open();
+            ReplicatedObject<Step, Long> patient = client.object("ledger", LEDGER).timeout(LONG).open();
+            ReplicatedObject<Step, Long> hasty = client.object("ledger", LEDGER).timeout(Duration.ofSeconds(2)).open();
+            for (int node = 0; node < 3; node++) {
+                client.members().remove(node);
+                assertThat(cluster.node(node).whenEnded()).succeedsWithin(LONG);
+            }
+            IntStream.range(0, 12).forEach(_ -> late.put(0, new byte[1 << 20]));
+            assertThatThrownBy(() -> hasty.apply(READ)).isInstanceOf(NodeUnavailableException.class).hasMessageContaining("lacks the type");
+            cluster.stop(3);
+            cluster.start(3);
+            assertThat(patient.apply(READ)).isEqualTo(32);
+        }
+    }
+
+    @Tag("long")
+    @Test
+    void aLeaderThatMeetsAnErrorHandsOver_andOneWithoutAMajorityServesNoQuery() {
+        try (TestCluster cluster = new TestCluster(root, 3)) {
+            Leasehold client = cluster.connect();
+            ReplicatedObject<Step, Long> ledger = client.object("ledger", LEDGER).timeout(LONG).replicas(3).open();
+            ReplicatedObject<Step, Long> hasty = client.object("ledger", LEDGER).timeout(Duration.ofSeconds(2)).open();
+            ledger.apply(MIX);
+            // The followers learn that an entry is committed after the leader has.
+            Ledger.OVERFLOWS_LEFT.set(1);
+            assertThat(ledger.apply(Step.of(Verb.OVERFLOW, 0))).isEqualTo(31 * 31 + 1);
+            assertThat(ledger.apply(READ)).isEqualTo(31 * 31 + 1);
+
+            int leader = TestCluster.leader(client, GROUP);
+            IntStream.of((leader + 1) % 3, (leader + 2) % 3).parallel().forEach(cluster::stop);
+            // The last authority ends while the change waits in vain.
+            assertThatThrownBy(() -> hasty.apply(MIX)).isInstanceOf(LeaseException.class);
+            assertThatThrownBy(() -> hasty.apply(READ)).isInstanceOf(NodeUnavailableException.class);
+        }
+    }
+}

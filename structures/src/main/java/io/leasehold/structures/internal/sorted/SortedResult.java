@@ -1,0 +1,20 @@
+package io.leasehold.structures.internal.sorted;
+
+import io.leasehold.structures.internal.replicated.protocol.Decoder;
+import io.leasehold.structures.internal.replicated.protocol.Encoder;
+import java.util.List;
+import java.util.Map;
+
+/// The result of a [SortedOperation].
+///
+/// @param hasMore whether the range has keys beyond the last of `entries`
+public record SortedResult(long count, List<Map.Entry<byte[], byte[]>> entries, boolean hasMore) {
+    public static SortedResult decode(byte[] bytes) {
+        return Decoder.read(bytes, in -> new SortedResult(in.i64(), in.list(each -> Map.entry(each.bytes(), each.bytes())), in.bool()));
+    }
+
+    public byte[] encode() {
+        return new Encoder().i64(count).list(entries, (out, entry) -> out.bytes(entry.getKey()).bytes(entry.getValue())).bool(hasMore)
+                .toBytes();
+    }
+}

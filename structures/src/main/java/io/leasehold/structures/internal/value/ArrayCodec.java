@@ -1,0 +1,33 @@
+package io.leasehold.structures.internal.value;
+
+import io.leasehold.structures.Codec;
+import java.lang.foreign.MemorySegment;
+import java.util.function.Function;
+
+/// A codec whose values are turned into whole arrays.
+public record ArrayCodec<T>(String name, Function<T, byte[]> toBytes, Function<byte[], T> fromBytes) implements Codec<T> {
+    /// The encoding of `value` by any codec.
+    public static <T> byte[] encode(Codec<T> codec, T value) {
+        if (codec instanceof ArrayCodec<T> direct) {
+            return direct.toBytes.apply(value);
+        }
+        byte[] bytes = new byte[codec.encodedBytes(value)];
+        codec.encode(value, MemorySegment.ofArray(bytes));
+        return bytes;
+    }
+
+    @Override
+    public int encodedBytes(T value) {
+        return toBytes.apply(value).length;
+    }
+
+    @Override
+    public void encode(T value, MemorySegment into) {
+        Codec.BYTES.encode(toBytes.apply(value), into);
+    }
+
+    @Override
+    public T decode(MemorySegment from) {
+        return fromBytes.apply(Codec.BYTES.decode(from));
+    }
+}
