@@ -28,7 +28,7 @@ final class DumpCommands {
     }
 
     @Command(name = "dump", mixinStandardHelpOptions = true,
-            description = {"Writes structures to a file, with their times to live.",
+            description = {"Writes structures to a file, with their times to live. It leaves out objects and sorted maps.",
                 "Clients may go on meanwhile, but the file is then no snapshot of one moment."})
     static int dump(@Mixin Client io, @Parameters(index = "0", paramLabel = "FILE") Path file,
             @Parameters(index = "1..*", arity = "0..*", paramLabel = "NAME", description = "default: all; a 0.1.0 node cannot list them")
@@ -63,7 +63,9 @@ final class DumpCommands {
         }
         all.stream().filter(info -> info.kind() == Kind.OTHER).forEach(info -> io.note("leaves out '" + info.name()
                 + "', which is no structure; if it is part of a cluster's, give all nodes of the cluster"));
-        return all.stream().filter(info -> info.kind() != Kind.OTHER && info.kind() != Kind.LOCK).toList();
+        all.stream().filter(info -> info.kind() == Kind.OBJECT || info.kind() == Kind.SORTED_MAP).forEach(info -> io.note("leaves out the "
+                + info + ", because a dump cannot hold it; back up the nodes' data directories"));
+        return all.stream().filter(info -> List.of(Kind.MAP, Kind.QUEUE, Kind.COUNTER, Kind.MEMORY).contains(info.kind())).toList();
     }
 
     @Command(name = "restore", mixinStandardHelpOptions = true,

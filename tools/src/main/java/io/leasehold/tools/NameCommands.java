@@ -1,6 +1,7 @@
 package io.leasehold.tools;
 
 import io.leasehold.structures.Codec;
+import io.leasehold.structures.KeyOrder;
 import io.leasehold.structures.QueueOptions;
 import io.leasehold.structures.StructureInfo;
 import io.leasehold.structures.StructureInfo.Kind;
@@ -21,7 +22,10 @@ final class NameCommands {
         Map<String, Object> fields = new LinkedHashMap<>();
         fields.put("name", info.name());
         fields.put("kind", info.kind().toString());
-        fields.put("codecs", info.codecs());
+        if (info.kind() == Kind.OBJECT) {
+            fields.put("type", info.codecs().getFirst());
+        }
+        fields.put("codecs", codecsOf(info));
         fields.put("replicas", info.replicas());
         if (info.partitions() > 1) {
             fields.put("partitions", info.partitions());
@@ -36,6 +40,10 @@ final class NameCommands {
             fields.put("bytes", info.bytes());
         }
         return fields;
+    }
+
+    private static List<String> codecsOf(StructureInfo info) {
+        return info.codecs().subList(info.kind() == Kind.OBJECT ? 1 : 0, info.codecs().size());
     }
 
     @Command(name = "ls", mixinStandardHelpOptions = true,
@@ -67,7 +75,9 @@ final class NameCommands {
                 case MAP -> fields.put("size", client.map(name, codecs.getFirst(), codecs.getLast()).open().mappingCount());
                 case QUEUE -> fields.put("size", client.queue(name, codecs.getFirst()).open().size());
                 case COUNTER -> fields.put("value", client.counter(name).open().get());
-                case MEMORY, LOCK, OTHER -> { }
+                case SORTED_MAP -> fields.put("size", client.sortedMap(name, KeyOrder.<byte[]>of(info.codecs().getFirst(), key -> key,
+                        key -> key), codecs.getLast()).open().mappingCount());
+                case MEMORY, LOCK, OTHER, OBJECT -> { }
             }
             if (io.isJson()) {
                 io.print(fields, 0);

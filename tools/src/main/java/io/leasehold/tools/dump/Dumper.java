@@ -90,7 +90,7 @@ public final class Dumper {
                     out.accept(new Item.Bytes(memory.read(offset, (int) Math.min(Pieces.BYTES, info.capacity() - offset))));
                 }
             }
-            case LOCK, OTHER -> throw new IllegalArgumentException("a dump cannot hold the " + info);
+            case LOCK, OTHER, OBJECT, SORTED_MAP -> throw new IllegalArgumentException("a dump cannot hold the " + info);
         }
     }
 }

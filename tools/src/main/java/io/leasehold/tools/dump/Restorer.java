@@ -189,7 +189,7 @@ public final class Restorer {
                 yield new Target(items -> bytesOf(items).forEach(piece -> memory.writeUnlessZero(offset.getAndAdd(piece.length),
                         piece)), () -> { });
             }
-            case LOCK, OTHER -> throw new IllegalStateException("no dump holds the " + structure);
+            case LOCK, OTHER, OBJECT, SORTED_MAP -> throw new IllegalStateException("no dump holds the " + structure);
         };
     }
 
