@@ -17,18 +17,20 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /// A durable cluster on this host: a process for each node, and their data in a temporary directory that goes with them.
-final class DurableNodes implements AutoCloseable {
+public final class DurableNodes implements AutoCloseable {
     private static final String HOST = "127.0.0.1";
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
     private final Path directory;
     private final List<ChildProcess> processes = new CopyOnWriteArrayList<>();
+    private volatile String members = "";
 
     DurableNodes() throws IOException {
         directory = Files.createTempDirectory("leasehold-demo-");
@@ -36,9 +38,26 @@ final class DurableNodes implements AutoCloseable {
         Runtime.getRuntime().addShutdownHook(new Thread(this::close, "durable nodes"));
     }
 
+    /// Runs `work` with a client of the nodes at `addresses`, or of three new nodes if that is empty.
+    public static void withClient(String addresses, Consumer<Leasehold> work) throws IOException, InterruptedException {
+        if (!addresses.isEmpty()) {
+            try (Leasehold client = Leasehold.connect(addresses)) {
+                work.accept(client);
+            }
+            return;
+        }
+        try (DurableNodes nodes = new DurableNodes()) {
+            nodes.start(3, List.of("--memory", "64m", "--until-stdin-closes"));
+            for (ChildProcess process : nodes.processes) {
+                process.awaitFirstLine(TIMEOUT);
+            }
+            withClient(nodes.members, work);
+        }
+    }
+
     /// Starts the nodes, each with the `common` arguments besides its own.
     synchronized void start(int count, List<String> common) throws IOException {
-        String members = String.join(",", freeAddresses(count));
+        members = String.join(",", freeAddresses(count));
         for (int node = 0; node < count; node++) {
             List<String> arguments = new ArrayList<>(common);
             arguments.addAll(List.of("--data", directory.resolve("node-" + node).toString(), "--node", String.valueOf(node),

@@ -1,0 +1,40 @@
+package io.leasehold.examples.votes;
+
+import io.leasehold.examples.DurableNodes;
+import io.leasehold.examples.votes.Ranking.Request;
+import io.leasehold.examples.votes.Ranking.Score;
+import io.leasehold.structures.Leasehold;
+import io.leasehold.structures.ReplicatedObject;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.stream.IntStream;
+
+/// Many readers vote for articles at once, and then one asks for the best five.
+public final class Votes {
+    private Votes() {
+    }
+
+    /// Runs it on three new nodes, or with `--node ADDRESSES` on durable nodes that have this package.
+    public static void main(String[] arguments) throws IOException, InterruptedException {
+        if (arguments.length != 0 && (arguments.length != 2 || !arguments[0].equals("--node"))) {
+            System.err.println("usage: leasehold example votes [--node HOST:PORT,...]");
+            System.exit(2);
+        }
+        DurableNodes.withClient(arguments.length == 0 ? "" : arguments[1], client -> run(client).forEach(System.out::println));
+    }
+
+    static List<String> run(Leasehold client) {
+        int replicas = Math.min(3, client.members().list().size());
+        try (ReplicatedObject<Request, List<Score>> votes = client.object("votes", new Ranking()).replicas(replicas).open();
+                ExecutorService readers = Executors.newVirtualThreadPerTaskExecutor()) {
+            // Reader r votes for each article whose number divides r. Concurrent votes share a log entry.
+            IntStream.rangeClosed(1, 200).mapToObj(reader -> CompletableFuture.runAsync(() -> IntStream.rangeClosed(2, 40)
+                    .filter(article -> reader % article == 0).forEach(article -> votes.apply(Request.vote("article " + article))), readers))
+                    .toList().forEach(CompletableFuture::join);
+            return votes.apply(Request.top(5)).stream().map(score -> score.article() + ": " + score.votes() + " votes").toList();
+        }
+    }
+}
