@@ -35,6 +35,7 @@ public final class DurableNodes implements Quorum {
     private final String addresses = IntStream.range(0, MEMBERS).mapToObj(_ -> NativeServer.LOOPBACK + ":" + Ports.unused())
             .collect(Collectors.joining(","));
     private final Map<Integer, JavaServer> nodes = new ConcurrentHashMap<>();
+    private volatile List<String> javaOptions = List.of();
 
     /// Sizes the nodes for so many entries, and starts none yet.
     public DurableNodes(Host host, long entries, int valueBytes) {
@@ -49,8 +50,17 @@ public final class DurableNodes implements Quorum {
             former.close();
         }
         nodes.put(member, JavaServer.start("durable-node-" + member, host, Jvm.of("io.leasehold.lease.NodeMain")
-                .options("--sun-misc-unsafe-memory-access=allow").arguments(List.of("--memory", mebibytes + "m", "--data",
-                        directory(member), "--node", member, "--members", addresses, "--until-stdin-closes"))));
+                .options("--sun-misc-unsafe-memory-access=allow").options(javaOptions).arguments(List.of("--memory", mebibytes + "m",
+                        "--data", directory(member), "--node", member, "--members", addresses, "--until-stdin-closes"))));
+    }
+
+    /// Has the members that start from now on apply the operations of objects on so many threads.
+    public void applyOn(int threads) {
+        javaOptions = List.of("-Dleasehold.objects.threads=" + threads);
+    }
+
+    public String addresses() {
+        return addresses;
     }
 
     private File directory(int member) {
