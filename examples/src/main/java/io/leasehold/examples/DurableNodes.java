@@ -55,6 +55,13 @@ public final class DurableNodes implements AutoCloseable {
         }
     }
 
+    /// Three replicas, or as many as the cluster has members. It waits for a cluster that is still forming.
+    public static int replicasFor(Leasehold client) {
+        // A look-up waits for the catalogue's leader, which the list of members does not.
+        client.describe("any");
+        return Math.min(3, client.members().list().size());
+    }
+
     /// Starts the nodes, each with the `common` arguments besides its own.
     synchronized void start(int count, List<String> common) throws IOException {
         members = String.join(",", freeAddresses(count));

@@ -104,6 +104,7 @@ public final class Ledger implements ObjectType<long[], Ledger.Step, Long> {
     }
 
     /// It yields between reading and writing, so that operations which wrongly run side by side lose updates.
+    @SuppressWarnings("ThreadPriorityCheck") // The yield only makes a race more likely.
     private static long mix(long[] state, int account, long value) {
         if (RUNNING.incrementAndGet() > 1) {
             HAS_OVERLAPPED.set(true);

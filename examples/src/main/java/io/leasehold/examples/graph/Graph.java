@@ -30,7 +30,7 @@ public final class Graph {
     }
 
     static List<String> run(Leasehold client) {
-        int replicas = Math.min(3, client.members().list().size());
+        int replicas = DurableNodes.replicasFor(client);
         try (ReplicatedObject<Request, List<Long>> graph = client.object("graph", new Adjacency()).replicas(replicas).open();
                 ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             LongStream.range(0, 64).mapToObj(vertex -> CompletableFuture.runAsync(() -> IntStream.range(0, 6)

@@ -27,7 +27,7 @@ public final class Votes {
     }
 
     static List<String> run(Leasehold client) {
-        int replicas = Math.min(3, client.members().list().size());
+        int replicas = DurableNodes.replicasFor(client);
         try (ReplicatedObject<Request, List<Score>> votes = client.object("votes", new Ranking()).replicas(replicas).open();
                 ExecutorService readers = Executors.newVirtualThreadPerTaskExecutor()) {
             // Reader r votes for each article whose number divides r. Concurrent votes share a log entry.
