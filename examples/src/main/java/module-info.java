@@ -13,6 +13,7 @@ module io.leasehold.examples {
 
     exports io.leasehold.examples;
     exports io.leasehold.examples.faas;
+    exports io.leasehold.examples.graph;
     exports io.leasehold.examples.hashtable;
     exports io.leasehold.examples.kvs;
     exports io.leasehold.examples.memtest;
@@ -22,4 +23,7 @@ module io.leasehold.examples {
 
     opens io.leasehold.examples.s3 to info.picocli;
     opens io.leasehold.examples.s3.store to io.leasehold.structures;
+    exports io.leasehold.examples.votes;
+
+    provides io.leasehold.structures.ObjectType with io.leasehold.examples.graph.Adjacency, io.leasehold.examples.votes.Ranking;
 }

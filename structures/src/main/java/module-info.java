@@ -19,4 +19,5 @@ module io.leasehold.structures {
     exports io.leasehold.structures.internal.value to io.leasehold.replication;
 
     provides io.leasehold.lease.call.CallProvider with io.leasehold.structures.internal.provider.StructureProvider;
+    provides io.leasehold.structures.ObjectType with io.leasehold.structures.internal.sorted.SortedMapType;
 }

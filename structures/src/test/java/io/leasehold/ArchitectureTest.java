@@ -46,7 +46,8 @@ final class ArchitectureTest {
             "lease", List.of("time", "protocol", "call", "membership", "node.memory", "node.fabric", "node.grant", "node.call", "node",
                     "client.control", "client.data", "client.call"),
             "structures", List.of("memory", "value", "async", "events", "memory.leased", "handle", "replicated.protocol", "replicated",
-                    "map.layout", "map.state", "map.resize", "map", "queue.layout", "queue", "bytes", "counter", "lock", "provider"));
+                    "map.layout", "map.state", "map.resize", "map", "queue.layout", "queue", "bytes", "counter", "lock", "sorted",
+                    "provider"));
 
     private static final JavaClasses CLASSES =
             new ClassFileImporter().withImportOption(new ImportOption.DoNotIncludeTests())

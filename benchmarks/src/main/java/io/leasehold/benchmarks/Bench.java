@@ -2,6 +2,7 @@ package io.leasehold.benchmarks;
 
 import io.leasehold.benchmarks.command.EverydayCommand;
 import io.leasehold.benchmarks.command.FootprintCommand;
+import io.leasehold.benchmarks.command.ObjectsCommand;
 import io.leasehold.benchmarks.command.PeersCommand;
 import io.leasehold.benchmarks.command.PiecesCommand;
 import io.leasehold.benchmarks.command.ProtectionCommand;
@@ -17,7 +18,8 @@ import picocli.CommandLine.Command;
 /// The program `bin/leasehold bench`.
 @Command(name = "bin/leasehold bench", mixinStandardHelpOptions = true,
         subcommands = {StructuresCommand.class, PeersCommand.class, ProtectionCommand.class, RecoveryCommand.class, ScalingCommand.class,
-                FootprintCommand.class, EverydayCommand.class, ReplicationCommand.class, YcsbCommand.class, PiecesCommand.class},
+                FootprintCommand.class, EverydayCommand.class, ReplicationCommand.class, YcsbCommand.class, PiecesCommand.class,
+                ObjectsCommand.class},
         description = "Measures Leasehold. The software fabric's figures say nothing about RDMA hardware, and only ratios within one run "
                 + "mean something.",
         exitCodeListHeading = "Exit status:%n",

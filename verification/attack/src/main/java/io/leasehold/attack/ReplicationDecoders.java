@@ -13,8 +13,12 @@ import io.leasehold.structures.internal.replicated.protocol.Request;
 import io.leasehold.structures.internal.replicated.protocol.Response;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
 import io.leasehold.structures.internal.replicated.protocol.Structure;
+import io.leasehold.structures.internal.sorted.KeyRange;
+import io.leasehold.structures.internal.sorted.SortedOperation;
+import io.leasehold.structures.internal.sorted.SortedResult;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -29,16 +33,24 @@ final class ReplicationDecoders {
 
     static List<Decoder> all() {
         return List.of(new Decoder("replication request", bytes -> message(bytes, Request::decode, Request::encode), requests()),
-                new Decoder("replication response", bytes -> message(bytes, Response::decode, Response::encode), responses()));
+                new Decoder("replication response", bytes -> message(bytes, Response::decode, Response::encode), responses()),
+                new Decoder("sorted map operation", bytes -> message(bytes, SortedOperation::decode, SortedOperation::encode),
+                        List.of(SortedOperation.Write.of(List.of(Edit.reading(text("key")))).encode(),
+                                new SortedOperation.Scan(KeyRange.only(text("key")), true, 3, true).encode(),
+                                new SortedOperation.Poll(KeyRange.ALL, false).encode())),
+                new Decoder("sorted map result", bytes -> message(bytes, SortedResult::decode, SortedResult::encode),
+                        List.of(new SortedResult(1, List.of(Map.entry(text("key"), text("value"))), true).encode())));
     }
 
     private static List<byte[]> requests() {
         Stream<Request.Body> proposals = Stream.<Operation>of(new Operation.Create(SPEC, 3, List.of(0, 1), 1),
                         new Operation.Destroy(Spec.Kind.MAP, "map"), new Operation.Found(1, MEMBERS), new Operation.Join(1, 2, "db2:7471"),
                         new Operation.Edits(List.of(Edit.reading(text("key")))), new Operation.Write(8, new byte[3]),
-                        new Operation.Put(List.of(text("one"))), new Operation.BrowseAll(1, 2), new Operation.Acknowledge(1, List.of(2L)))
+                        new Operation.Put(List.of(text("one"))), new Operation.BrowseAll(1, 2), new Operation.Acknowledge(1, List.of(2L)),
+                        new Operation.Invoke(text("step")))
                 .map(operation -> new Request.Propose(Command.repeatable(1, operation)));
-        return Stream.concat(proposals, Stream.of(new Request.Await(1, true), new Request.Names("a"), new Request.Raft(1, new byte[3])))
+        return Stream.concat(proposals, Stream.of(new Request.Await(1, true), new Request.Names("a"), new Request.Raft(1, new byte[3]),
+                        new Request.Query(1, true, text("read")), new Request.Types()))
                 .map(body -> new Request(7, 1, body).encode()).toList();
     }
 
@@ -46,6 +58,8 @@ final class ReplicationDecoders {
         Layout layout = new Layout(7, 1, MEMBERS, List.of(new Layout.Group(1, 1, List.of(0), List.of(0), MEMBERS, 2)));
         return Stream.<Answer>of(new Answer.Missing("jobs"), new Answer.Edited(List.of(new Answer.Outcome(true, true, text("old")))),
                         new Answer.Elements(List.of(new Answer.Element(1, text("one"))), 2, true), new Answer.Authority(1, 2, "heap"),
+                        new Answer.Failed(true, "thrown"), new Answer.Suspended(true, "why"),
+                        new Answer.Support(List.of(Spec.SORTED_MAP_TYPE), List.of(1)),
                         new Answer.Listing(layout, Optional.of(new Structure(SPEC, 3, List.of(new Place(1, 1))))),
                         new Answer.Status(7, 8, layout, List.of(new Answer.Progress(1, 0, 2, 3, 4, List.of(0)))))
                 .map(answer -> new Response(1, answer).encode()).toList();
