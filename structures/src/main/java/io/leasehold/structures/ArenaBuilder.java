@@ -1,0 +1,110 @@
+package io.leasehold.structures;
+
+import com.google.common.base.Preconditions;
+import com.google.common.base.Utf8;
+import io.leasehold.lease.Session;
+import io.leasehold.structures.internal.arena.FaultHandler;
+import io.leasehold.structures.internal.arena.Frames;
+import io.leasehold.structures.internal.arena.MappedFrames;
+import io.leasehold.structures.internal.arena.NamedStore;
+import io.leasehold.structures.internal.arena.Nodes;
+import io.leasehold.structures.internal.arena.PagedMemory;
+import io.leasehold.structures.internal.arena.Pages;
+import io.leasehold.structures.internal.arena.PrivateFrames;
+import io.leasehold.structures.internal.arena.Store;
+import io.leasehold.structures.internal.arena.TemporaryStore;
+import io.leasehold.structures.internal.memory.Durations;
+import io.leasehold.structures.internal.memory.leased.SystemSources;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/// Opens a [RemoteArena], by default a temporary one with a cache of 64 MiB and without native pointers. Not thread-safe.
+public final class ArenaBuilder {
+    private static final long RESIDENT_BYTES_MIN = 64 << 10;
+    /// The names of the arena's parts add a suffix.
+    private static final int NAME_BYTES_MAX = 160;
+
+    private final Session session;
+    private final Consumer<RemoteArena> onOpen;
+    private @Nullable String name;
+    private long residentBytes = 64 << 20;
+    private Duration timeout = MapOptions.defaults().timeout();
+    private @Nullable Consumer<? super Throwable> onFaultFailure;
+
+    ArenaBuilder(Session session, Consumer<RemoteArena> onOpen) {
+        this.session = Objects.requireNonNull(session, "session");
+        this.onOpen = onOpen;
+    }
+
+    /// Has the arena outlive its handle under a name of 1 to 160 bytes. It has one opener at a time.
+    public ArenaBuilder named(String arenaName) {
+        Preconditions.checkArgument(!arenaName.isEmpty() && Utf8.encodedLength(arenaName) <= NAME_BYTES_MAX,
+                "the name of an arena has 1 to %s bytes", NAME_BYTES_MAX);
+        name = arenaName;
+        return this;
+    }
+
+    /// Limits the local cache, to between 64 KiB and 64 GiB. The limit is rounded down to pages of 4 KiB.
+    public ArenaBuilder residentBytes(long limit) {
+        Preconditions.checkArgument(limit >= RESIDENT_BYTES_MIN && limit <= Pages.SPACE_BYTES,
+                "the resident limit of %s bytes is outside 64 KiB to 64 GiB", limit);
+        residentBytes = limit;
+        return this;
+    }
+
+    /// Sets how long the arena retries a transfer while a node is away, and how long [#open] waits for another opener to leave.
+    public ArenaBuilder timeout(Duration limit) {
+        timeout = MapOptions.defaults().withTimeout(limit).timeout();
+        return this;
+    }
+
+    /// Enables [RemoteArena#pointer]. This needs Linux 5.11, and native access for the module `io.leasehold.structures`.
+    ///
+    /// Native code cannot catch an exception. If its page cannot be fetched or is not allocated, its thread stays suspended while another
+    /// calls `onFailure` with the reason. That may end the process in its own way; when it returns, the arena halts the process with
+    /// status 135.
+    public ArenaBuilder nativePointers(Consumer<? super Throwable> onFailure) {
+        onFaultFailure = Objects.requireNonNull(onFailure, "onFailure");
+        return this;
+    }
+
+    /// Opens the arena, and creates a named one if there is none.
+    ///
+    /// @throws io.leasehold.lease.LeaseConflictException if another opener has it until the timeout
+    /// @throws io.leasehold.lease.NoSuchNameException if it has lost a part, or the name belongs to memory of another size
+    /// @throws IllegalArgumentException if the name belongs to other memory, or the arena's records are damaged
+    /// @throws UnsupportedOperationException if native pointers were asked for and the system has no userfaultfd
+    public RemoteArena open() {
+        int residentPages = (int) (residentBytes / Pages.BYTES);
+        Frames frames = onFaultFailure == null ? new PrivateFrames(residentPages) : MappedFrames.open();
+        // What has to be closed if the next step fails.
+        Runnable undo = frames::close;
+        try {
+            Nodes nodes = nodes();
+            Store store = name == null ? new TemporaryStore(nodes) : NamedStore.open(nodes, name, SystemSources.RANDOM);
+            undo = () -> {
+                frames.close();
+                store.close();
+            };
+            PagedMemory memory = new PagedMemory(nodes, store, frames, residentPages);
+            RemoteArena arena = frames instanceof MappedFrames mapped && onFaultFailure != null
+                    ? new RemoteArena(memory, mapped.base(), FaultHandler.start(mapped, memory, onFaultFailure))
+                    : new RemoteArena(memory, 0, null);
+            onOpen.accept(arena);
+            return arena;
+        } catch (RuntimeException e) {
+            undo.run();
+            throw e;
+        }
+    }
+
+    void destroy() {
+        NamedStore.destroy(nodes(), Objects.requireNonNull(name, "name"), SystemSources.RANDOM);
+    }
+
+    private Nodes nodes() {
+        return new Nodes(session, Durations.nanos(timeout), SystemSources.NANOS);
+    }
+}

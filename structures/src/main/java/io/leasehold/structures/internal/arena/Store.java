@@ -1,0 +1,42 @@
+package io.leasehold.structures.internal.arena;
+
+import io.leasehold.lease.Lease;
+import io.leasehold.lease.Session;
+import java.util.function.Supplier;
+
+/// Where an arena's regions come from, and what outlives its handle. Not thread-safe.
+public interface Store extends AutoCloseable {
+    /// The memory of one region at a node.
+    interface Memory {
+        int node();
+
+        long id();
+
+        /// Acquires an exclusive lease on all of it, in one attempt.
+        Grant acquire();
+
+        void free();
+    }
+
+    /// A lease, and the session whose batches can use it.
+    record Grant(Session session, Lease lease) {
+    }
+
+    /// The state that the arena was left in.
+    Checkpoint load();
+
+    /// Finds a region of that state.
+    Memory open(Checkpoint.Part part);
+
+    /// Allocates a region, in one attempt.
+    Memory create(int node);
+
+    /// Whether a later opener can see what is flushed.
+    boolean outlivesHandle();
+
+    /// Records the state for a later opener, after all dirty pages have been written.
+    void commit(Supplier<Checkpoint> state);
+
+    @Override
+    void close();
+}
