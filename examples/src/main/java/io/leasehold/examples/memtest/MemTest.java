@@ -12,6 +12,7 @@ import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.RdmaException;
 import io.leasehold.rdma.RendezvousException;
 import io.leasehold.rdma.text.ByteSize;
+import io.leasehold.structures.RemoteArena;
 import java.io.PrintStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -19,6 +20,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -27,7 +29,8 @@ import java.util.concurrent.Future;
 /// Exercises the memory of a cluster as a test of `malloc` would: allocate, calloc, realloc and free, named and not, on chosen
 /// nodes, by keys and anywhere, filled and checked.
 ///
-/// Where to look: [Exercise] is what each thread does, [Block] how memory is filled and checked.
+/// Where to look: [Exercise] is what each thread does, [Block] how memory is filled and checked. [ArenaExercise] does the same in
+/// a [RemoteArena].
 public final class MemTest {
     private static final String USAGE = """
             Usage: memtest [OPTION...]
@@ -44,6 +47,7 @@ public final class MemTest {
             """;
     private static final String CLUSTER_PROPERTY = "leasehold.cluster";
     private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final long ARENA_RESIDENT_BYTES = 128 << 10;
 
     private MemTest() {
     }
@@ -168,6 +172,25 @@ public final class MemTest {
             }
             out.printf(Locale.ROOT, "%,d steps, %,d blocks checked: all were what they had to be%n",
                     (long) options.threads() * options.steps(), checked);
+            exerciseArena(session, threads, options, out);
+        }
+    }
+
+    /// All threads share one arena, whose cache is far smaller than their blocks.
+    private static void exerciseArena(Session session, ExecutorService threads, Options options, PrintStream out)
+            throws InterruptedException, ExecutionException {
+        try (RemoteArena arena = RemoteArena.builder(session).residentBytes(ARENA_RESIDENT_BYTES).open()) {
+            List<Callable<Long>> exercises = new ArrayList<>();
+            for (int i = 0; i < options.threads(); i++) {
+                ArenaExercise exercise = new ArenaExercise(arena, 31L * options.seed() + i);
+                exercises.add(() -> exercise.run(options.steps()));
+            }
+            long checked = 0;
+            for (Future<Long> thread : threads.invokeAll(exercises)) {
+                checked += thread.get();
+            }
+            out.printf(Locale.ROOT, "arena: %,d blocks checked, %,d pages written back, %,d read: no byte was wrong%n", checked,
+                    arena.counts().pagesWritten(), arena.counts().pagesRead());
         }
     }
 }

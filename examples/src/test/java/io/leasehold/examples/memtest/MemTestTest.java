@@ -9,6 +9,8 @@ import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
+import io.leasehold.structures.Leasehold;
+import io.leasehold.structures.RemoteArena;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
@@ -32,7 +34,19 @@ final class MemTestTest {
     void memoryIsWhatItMustBe() throws InterruptedException {
         assertThat(run("--threads", "4", "--steps", "150", "--seed", "7", "--memory", "16")).as("%s", err).isZero();
         assertThat(out.toString(StandardCharsets.UTF_8)).contains("node 0: ", "node 1: ", "node 2: ", "600 steps, ",
-                "all were what they had to be");
+                "all were what they had to be").containsPattern("arena: [1-9].* blocks checked, [1-9].* pages written back, [1-9].* read");
+    }
+
+    @Test
+    void aWrongByteInTheArenaIsFound() {
+        try (Leasehold client = Leasehold.builder().embedded(NodeOptions.ofMemory(8 << 20)).connect();
+                RemoteArena arena = RemoteArena.builder(client.session()).residentBytes(64 << 10).open()) {
+            ArenaExercise exercise = new ArenaExercise(arena, 3);
+            ArenaExercise.Filled block = exercise.fill(arena.malloc(100), 100);
+            exercise.check(block);
+            arena.putByte(block.address() + 69, (byte) ~arena.getByte(block.address() + 69));
+            assertThatThrownBy(() -> exercise.check(block)).isInstanceOf(IllegalStateException.class).hasMessageContaining("byte 69 of");
+        }
     }
 
     @Test
