@@ -1,0 +1,106 @@
+package io.leasehold.examples.lua;
+
+import io.leasehold.lease.NodeOptions;
+import io.leasehold.rdma.text.ByteSize;
+import io.leasehold.structures.Leasehold;
+import io.leasehold.structures.RemoteArena;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/// Runs a Lua script in the distribution's liblua 5.4, with the heap in a [RemoteArena].
+@Command(name = "bin/leasehold example lua", description = "Runs a Lua 5.4 script whose heap lies in remote memory.", sortOptions = false,
+        exitCodeListHeading = "Exit status:%n",
+        exitCodeList = {"0:the script ended normally", "1:it raised an error, or its memory was lost", "2:the command line is wrong"})
+public final class Lua implements Callable<Integer> {
+    /// As much as the main thread of a C program has.
+    private static final long STACK_BYTES = 8 << 20;
+    private static final long RESIDENT_MIN = 64 << 10;
+    private static final long RESIDENT_MAX = 64L << 30;
+    private static final int MEBIBYTES_MIN = 8;
+    private static final int MEBIBYTES_MAX = 1 << 16;
+
+    @Option(names = "--resident", paramLabel = "SIZE", description = "the most of the heap that is local (default: ${DEFAULT-VALUE})")
+    private String resident = "64m";
+
+    @Option(names = "--node", paramLabel = "HOST:PORT[,...]", description = "a node, or the nodes of a cluster (default: an embedded node)")
+    private @Nullable String node;
+
+    @Option(names = "--memory", paramLabel = "SIZE", description = "the memory of the embedded node (default: ${DEFAULT-VALUE})")
+    private String memory = "1g";
+
+    @Option(names = "--stats", description = "print the arena's counters to standard error at the end")
+    private boolean printsCounts;
+
+    @Option(names = "--no-fast-paths", description = "use no machine code of the example's own, as on processors other than x86-64")
+    private boolean isPortable;
+
+    @Option(names = {"-h", "--help"}, usageHelp = true, description = "show this text")
+    private boolean isHelp;
+
+    @Parameters(arity = "1..*", paramLabel = "SCRIPT [ARG...]", hideParamSyntax = true,
+            description = "a file, or - for standard input, and the script's arguments")
+    private List<String> arguments = List.of();
+
+    private Lua() {
+    }
+
+    /// Runs the script that the arguments name, and exits with its status.
+    public static void main(String[] arguments) {
+        CommandLine command = new CommandLine(new Lua()).setStopAtPositional(true).setExpandAtFiles(false)
+                .setExecutionExceptionHandler((failure, _, _) -> report(failure));
+        Thread.ofPlatform().name("lua").stackSize(STACK_BYTES).start(() -> System.exit(command.execute(arguments)));
+    }
+
+    @Override
+    public Integer call() {
+        long residentBytes;
+        Leasehold.Builder target = Leasehold.builder();
+        try {
+            residentBytes = ByteSize.parse(resident, RESIDENT_MAX);
+            if (residentBytes < RESIDENT_MIN) {
+                throw new IllegalArgumentException("--resident " + resident + " is less than 64k");
+            }
+            long mebibytes = ByteSize.parseMebibytes("--memory", memory, 1 << 20, MEBIBYTES_MIN, MEBIBYTES_MAX);
+            target = node == null ? target.embedded(NodeOptions.ofMemory(mebibytes << 20)) : target.nodes(node);
+        } catch (IllegalArgumentException e) {
+            report(e);
+            return CommandLine.ExitCode.USAGE;
+        }
+        try (Leasehold client = target.connect();
+                RemoteArena arena = RemoteArena.builder(client.session()).residentBytes(residentBytes).nativePointers(Lua::abort).open()) {
+            C c = new C(Lua::abort);
+            Heap heap = new Heap(arena);
+            // The node frees the heap when the process has gone.
+            Interpreter interpreter = new Interpreter(c, heap, new FastPaths(c, !isPortable), status -> System.exit(end(status, arena)));
+            int status = interpreter.run(arguments);
+            if (status != 0 && heap.wasFull()) {
+                System.err.println("lua: the arena ran out of memory" + (node == null ? "; --memory gives the embedded node more" : ""));
+            }
+            return end(status, arena);
+        }
+    }
+
+    private int end(int status, RemoteArena arena) {
+        if (printsCounts) {
+            System.err.println("lua: " + arena.counts());
+        }
+        return status;
+    }
+
+    /// The script cannot go on without its heap. The JVM ends by C's `exit`, which writes out what the script has printed so far.
+    private static void abort(Throwable failure) {
+        System.err.println("lua: the script cannot go on: " + Objects.requireNonNullElse(failure.getMessage(), failure));
+        System.exit(CommandLine.ExitCode.SOFTWARE);
+    }
+
+    private static int report(Exception failure) {
+        System.err.println("lua: " + Objects.requireNonNullElse(failure.getMessage(), failure));
+        return CommandLine.ExitCode.SOFTWARE;
+    }
+}

@@ -1,0 +1,155 @@
+package io.leasehold.examples.lua;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.leasehold.lease.MemoryNode;
+import io.leasehold.lease.NodeOptions;
+import io.leasehold.testsupport.Jvm;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// Compares the example with the program `lua5.4`. The tests fail if that or its library is missing.
+@EnabledOnOs(OS.LINUX)
+@Timeout(180)
+final class LuaTest {
+    private final List<Process> started = new ArrayList<>();
+
+    @TempDir
+    private Path directory;
+
+    private record Outcome(int status, String out, String err) {
+    }
+
+    @AfterEach
+    void stop() {
+        started.forEach(Process::destroyForcibly);
+    }
+
+    private Process start(List<String> command) throws IOException {
+        started.add(new ProcessBuilder(command).directory(directory.toFile()).redirectError(directory.resolve("err").toFile()).start());
+        return started.getLast();
+    }
+
+    private Outcome finish(Process process) throws Exception {
+        process.getOutputStream().close();
+        String out = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        return new Outcome(process.waitFor(), out, Files.readString(directory.resolve("err")));
+    }
+
+    private static List<String> example(Class<?> main, String options, String... script) {
+        return Jvm.of(main).shortLived().arguments(options.split(" ", -1)).arguments(script).command();
+    }
+
+    private String resource(String name) throws IOException {
+        try (InputStream source = LuaTest.class.getResourceAsStream("/lua/" + name)) {
+            Files.copy(source, directory.resolve(name));
+        }
+        return name;
+    }
+
+    private String script(String source) throws IOException {
+        return Files.writeString(directory.resolve("script.lua"), source).getFileName().toString();
+    }
+
+    private Outcome assertAlike(Class<?> main, String options, String... script) throws Exception {
+        Outcome expected = finish(start(Stream.concat(Stream.of("lua5.4"), Stream.of(script)).toList()));
+        assertThat(finish(start(example(main, options, script)))).isEqualTo(expected);
+        return expected;
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"language.lua", "files.lua"})
+    void aHeapOfTenTimesTheCache(String name) throws Exception {
+        assertThat(assertAlike(Lua.class, "--memory 32m --resident 100k", resource(name), "1", "two words", "--stats").status()).isZero();
+    }
+
+    @ParameterizedTest
+    @Tag("long")
+    @CsvSource({"language.lua, --resident 8m, 80", "files.lua, --resident 8m, 80", "language.lua, --no-fast-paths --resident 200k, 2",
+        "files.lua, --no-fast-paths --resident 200k, 2"})
+    void largerHeaps_andUpcallsAlone(String name, String options, String mebibytes) throws Exception {
+        assertThat(assertAlike(Lua.class, options, resource(name), mebibytes).status()).isZero();
+    }
+
+    @Test
+    @Tag("long")
+    void theKernelCountsNoMoreThanTheLimit() throws Exception {
+        Outcome outcome = finish(start(example(Lua.class, "--memory 64m --resident 2m", resource("resident.lua"), "20")));
+        assertThat(outcome.err()).isEmpty();
+        assertThat(Integer.parseInt(outcome.out().strip())).isBetween(1024, 2048);
+    }
+
+    @ParameterizedTest
+    @Tag("long")
+    @ValueSource(strings = {"local function f() error('boom') end io.write('before') f()", "error({})", "x = = 1",
+        "error(setmetatable({}, {__tostring = function() return 'told' end}))", "io.write('buffered') os.exit(7)"})
+    void errorsAndExitsAreAlike(String source) throws Exception {
+        assertThat(assertAlike(Lua.class, "--memory 16m", script(source)).status()).isNotZero();
+    }
+
+    @Test
+    @Tag("long")
+    void aFullNodeIsALuaError() throws Exception {
+        String source = "local t = {} print(pcall(function() while true do t[#t + 1] = ('x'):rep(900) .. #t end end)) t = nil"
+                + " collectgarbage() print(#('y'):rep(1e6))";
+        assertThat(finish(start(example(Lua.class, "--memory 16m", script(source)))))
+                .isEqualTo(new Outcome(0, "false\tnot enough memory\n1000000\n", ""));
+    }
+
+    @Test
+    @Tag("long")
+    void aLostNodeEndsTheScript() throws Exception {
+        Process process;
+        try (MemoryNode node = MemoryNode.start(NodeOptions.ofMemory(32 << 20))) {
+            process = start(example(Lua.class, "--resident 64k --node " + node.address(),
+                    script("local s = ('x'):rep(1e6) print() io.write('so far') io.read() print(s:find('y', 1, true))")));
+            assertThat(process.getInputStream().read()).isEqualTo('\n');
+        }
+        Outcome outcome = finish(process);
+        assertThat(outcome.status()).isOne();
+        assertThat(outcome.out()).isEqualTo("so far");
+        assertThat(outcome.err()).contains("lua: the script cannot go on: ");
+    }
+
+    /// It would hang if Java code, such as an upcall, waited for a page while a collection was pending.
+    @ParameterizedTest
+    @Tag("long")
+    @ValueSource(strings = {"language.lua", "files.lua"})
+    void frequentCollectionsDoNotStallIt(String name) throws Exception {
+        assertThat(assertAlike(Collecting.class, "--memory 32m --resident 200k", resource(name), "2").status()).isZero();
+    }
+
+    /// The example, with a full collection 30 ms after the end of each.
+    static final class Collecting {
+        private Collecting() {
+        }
+
+        public static void main(String[] arguments) {
+            Thread.ofPlatform().daemon().start(() -> {
+                while (true) {
+                    System.gc();
+                    LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(30));
+                }
+            });
+            Lua.main(arguments);
+        }
+    }
+}
