@@ -53,6 +53,11 @@ public final class Child implements AutoCloseable {
         return start(name, command, host);
     }
 
+    /// Starts a program that ends by itself.
+    public static Child finite(String name, Host host, List<String> program) throws IOException {
+        return start(name, host.placed(program), host);
+    }
+
     private static Child start(String name, List<String> command, Host host) throws IOException {
         Path log = host.directory().resolve(name + ".log");
         return new Child(name, new ProcessBuilder(command).redirectError(log.toFile()).start(), log);
