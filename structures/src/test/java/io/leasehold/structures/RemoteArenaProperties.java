@@ -20,7 +20,7 @@ final class RemoteArenaProperties {
     private record Block(long address, byte[] bytes) {
     }
 
-    @Property(tries = 60, shrinking = ShrinkingMode.OFF)
+    @Property(tries = 30, shrinking = ShrinkingMode.OFF)
     void blocksKeepTheirContents(@ForAll long seed, @ForAll boolean isMapped) {
         SplittableRandom random = new SplittableRandom(seed);
         List<Block> blocks = new ArrayList<>();

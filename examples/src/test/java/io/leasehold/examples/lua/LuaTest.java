@@ -75,16 +75,18 @@ final class LuaTest {
         return expected;
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {"language.lua", "files.lua"})
-    void aHeapOfTenTimesTheCache(String name) throws Exception {
-        assertThat(assertAlike(Lua.class, "--memory 32m --resident 100k", resource(name), "1", "two words", "--stats").status()).isZero();
+    @Test
+    void aHeapOfTenTimesTheCache() throws Exception {
+        String source = "local t = {} for i = 1, 3000 do t[i] = ('x'):rep(900) .. i end local all, file = table.concat(t), io.tmpfile()"
+                + " assert(file:write(all)):seek('set') print(file:read(#all) == all, ...) error(t[1]:sub(-3))";
+        assertThat(assertAlike(Lua.class, "--memory 32m --resident 256k", script(source), "two words", "--stats").out())
+                .isEqualTo("true\ttwo words\t--stats\n");
     }
 
     @ParameterizedTest
     @Tag("long")
-    @CsvSource({"language.lua, --resident 8m, 80", "files.lua, --resident 8m, 80", "language.lua, --no-fast-paths --resident 200k, 2",
-        "files.lua, --no-fast-paths --resident 200k, 2"})
+    @CsvSource({"language.lua, --resident 8m, 80", "files.lua, --resident 8m, 80",
+        "language.lua, --no-fast-paths --memory 32m --resident 1m, 2", "files.lua, --no-fast-paths --memory 32m --resident 200k, 2"})
     void largerHeaps_andUpcallsAlone(String name, String options, String mebibytes) throws Exception {
         assertThat(assertAlike(Lua.class, options, resource(name), mebibytes).status()).isZero();
     }
@@ -132,9 +134,9 @@ final class LuaTest {
     /// It would hang if Java code, such as an upcall, waited for a page while a collection was pending.
     @ParameterizedTest
     @Tag("long")
-    @ValueSource(strings = {"language.lua", "files.lua"})
-    void frequentCollectionsDoNotStallIt(String name) throws Exception {
-        assertThat(assertAlike(Collecting.class, "--memory 32m --resident 200k", resource(name), "2").status()).isZero();
+    @CsvSource({"language.lua, 1m", "files.lua, 200k"})
+    void frequentCollectionsDoNotStallIt(String name, String resident) throws Exception {
+        assertThat(assertAlike(Collecting.class, "--memory 32m --resident " + resident, resource(name), "2").status()).isZero();
     }
 
     /// The example, with a full collection 30 ms after the end of each.

@@ -166,34 +166,29 @@ final class PageCache {
 
     /// Serves a fault of native code on a page of `span`. Returns whether that has woken the thread.
     ///
-    /// A fault costs as much as moving many pages, and a program walks through too many slabs at once for read-ahead to follow. So a
-    /// fault on a slab fetches, or makes dirty, all of it.
+    /// A fault costs as much as moving several pages, and a program walks through too many slabs at once for read-ahead to follow. So a
+    /// fault beside a resident page fetches the rest of its slab.
     boolean fault(int page, Span span, boolean isWrite) {
-        boolean isWhole = span.isSlab() && clock.length >= WHOLE_SLABS_FROM_PAGES;
-        int below = isWhole ? page - span.firstPage : 0;
-        int above = isWhole ? span.pages - 1 - below : 0;
-        Frame frame = resident.get(page);
-        if (frame == null) {
-            IntPredicate isWanted = next -> stored.get(next) && resident.get(next) == null && Pages.region(next) == Pages.region(page);
-            if (isWhole && stored.get(page)) {
-                int first = page + 1 - run(page, -1, below + 1, isWanted);
-                int count = page - first + run(page, 1, above + 1, isWanted);
-                try (Window window = readAhead.fetchOnly(first, count)) {
-                    install(window, first, count, isWrite);
-                }
-            } else {
-                load(page, batchPages, isWrite);
+        IntPredicate isResident = next -> resident.get(next) != null;
+        boolean wasResident = isResident.test(page);
+        if (wasResident) {
+            if (isWrite) {
+                int first = page + 1 - run(page, -1, isDirty(page + 1) ? DIRTY_AHEAD : 1, isResident);
+                markDirty(first, page - first + run(page, 1, isDirty(page - 1) ? DIRTY_AHEAD : 1, isResident));
             }
-            frame(page).isReferenced = true;
-            return true;
+        } else if (span.isSlab() && clock.length >= WHOLE_SLABS_FROM_PAGES && stored.get(page)
+                && (isResident.test(page - 1) || isResident.test(page + 1))) {
+            IntPredicate isWanted = next -> stored.get(next) && !isResident.test(next) && Pages.region(next) == Pages.region(page);
+            int first = page + 1 - run(page, -1, page - span.firstPage + 1, isWanted);
+            int count = page - first + run(page, 1, span.firstPage + span.pages - page, isWanted);
+            try (Window window = readAhead.fetchOnly(first, count)) {
+                install(window, first, count, isWrite);
+            }
+        } else {
+            load(page, batchPages, isWrite);
         }
-        frame.isReferenced = true;
-        if (isWrite) {
-            IntPredicate isResident = next -> resident.get(next) != null;
-            int first = page + 1 - run(page, -1, !isWhole && isDirty(page + 1) ? DIRTY_AHEAD : below + 1, isResident);
-            markDirty(first, page - first + run(page, 1, !isWhole && isDirty(page - 1) ? DIRTY_AHEAD : above + 1, isResident));
-        }
-        return isWrite;
+        frame(page).isReferenced = true;
+        return isWrite || !wasResident;
     }
 
     private boolean isDirty(int page) {
