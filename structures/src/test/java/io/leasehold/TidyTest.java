@@ -36,7 +36,7 @@ final class TidyTest {
     /// Comments, then literals; what they hold is not code. A text block comes before a string, which it would look like.
     private static final Pattern COMMENT_OR_LITERAL = Pattern.compile(
             "(?<comment>//[^\\n]*|/\\*(?s:.*?)\\*/)"
-                    + "|\"\"\"(?s:\\\\.|.)*?\"\"\"|\"(?:\\\\.|[^\"\\\\\\n])*\"|'(?:\\\\.|[^'\\\\\\n])+'");
+                    + "|\"\"\"(?s:[^\"\\\\]++|\\\\.|\")*?\"\"\"|\"(?:\\\\.|[^\"\\\\\\n])*\"|'(?:\\\\.|[^'\\\\\\n])+'");
 
     private static final Pattern TYPE_HEADER = Pattern.compile("(?s).*\\b(?:class|interface|enum|record)\\s+\\w+.*|.*\\bnew\\b.*\\)\\s*");
     /// A parameter list and perhaps exceptions, or the bare name of a compact constructor.
