@@ -17,6 +17,7 @@ import net.jqwik.api.ShrinkingMode;
 final class RemoteArenaProperties {
     private static final int STEPS = 600;
 
+    @SuppressWarnings("ArrayRecordComponent") // The model changes in place, and is never compared.
     private record Block(long address, byte[] bytes) {
     }
 

@@ -55,6 +55,7 @@ final class FastPaths {
             """;
 
     /// `fread` or `fwrite(rdi = data, rsi = size, rdx = count, rcx = FILE)`. If the stream's buffer can serve the call, libc only copies.
+    @SuppressWarnings("InlineFormatString") // It is a listing.
     private static final String BUFFERED = """
             49 89 f0             |       mov    r8, rsi
             4c 0f af c2          |       imul   r8, rdx

@@ -41,6 +41,7 @@ public final class Lua implements Callable<Integer> {
     private boolean isPortable;
 
     @Option(names = {"-h", "--help"}, usageHelp = true, description = "show this text")
+    @SuppressWarnings("UnusedVariable") // picocli reads it.
     private boolean isHelp;
 
     @Parameters(arity = "1..*", paramLabel = "SCRIPT [ARG...]", hideParamSyntax = true,

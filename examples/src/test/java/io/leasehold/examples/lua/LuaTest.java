@@ -122,7 +122,7 @@ final class LuaTest {
         Process process;
         try (MemoryNode node = MemoryNode.start(NodeOptions.ofMemory(32 << 20))) {
             process = start(example(Lua.class, "--resident 64k --node " + node.address(),
-                    script("local s = ('x'):rep(1e6) print() io.write('so far') io.read() print(s:find('y', 1, true))")));
+                    script("local s = ('x'):rep(1e6) io.write('so far') os.execute('echo') io.read() print(s:find('y', 1, true))")));
             assertThat(process.getInputStream().read()).isEqualTo('\n');
         }
         Outcome outcome = finish(process);

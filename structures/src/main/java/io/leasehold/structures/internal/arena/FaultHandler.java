@@ -9,7 +9,6 @@ import io.leasehold.lease.OutOfBoundsException;
 import io.leasehold.structures.internal.arena.Libc.Call;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
-import java.lang.ref.Reference;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.Consumer;
 
@@ -75,6 +74,7 @@ public final class FaultHandler implements AutoCloseable {
         }
     }
 
+    @SuppressWarnings("ThreadPriorityCheck") // The yield only shares the core while it polls.
     private void serve() {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment message = arena.allocate(MESSAGE_BYTES, Long.BYTES);
@@ -126,9 +126,9 @@ public final class FaultHandler implements AutoCloseable {
         if (!isClosed) {
             isClosed = true;
             Libc own = new Libc();
-            MemorySegment one = Arena.ofAuto().allocateFrom(JAVA_LONG, 1);
-            own.call(Call.WRITE, stopSignal, one.address(), Long.BYTES);
-            Reference.reachabilityFence(one);
+            try (Arena arena = Arena.ofConfined()) {
+                own.call(Call.WRITE, stopSignal, arena.allocateFrom(JAVA_LONG, 1).address(), Long.BYTES);
+            }
             Uninterruptibles.awaitUninterruptibly(stopped);
             own.call(Call.CLOSE, stopSignal, 0, 0);
         }

@@ -94,15 +94,16 @@ public final class MappedFrames implements Frames {
     public void install(int firstPage, int[] frames, MemorySegment data, boolean isWritable) {
         long to = base + Pages.bytes(firstPage);
         long done = 0;
-        while (true) {
-            long result = control(UFFDIO_COPY, to + done, data.address() + done, data.byteSize() - done, isWritable ? 0 : COPY_MODE_WP);
-            if (result != -Libc.EAGAIN) {
-                Reference.reachabilityFence(data);
-                Libc.require(result, "UFFDIO_COPY");
-                return;
-            }
-            done += Math.max(0, request.getAtIndex(JAVA_LONG, COPIED_BYTES_INDEX));
+        long result;
+        try {
+            do {
+                result = control(UFFDIO_COPY, to + done, data.address() + done, data.byteSize() - done, isWritable ? 0 : COPY_MODE_WP);
+                done += Math.max(0, request.getAtIndex(JAVA_LONG, COPIED_BYTES_INDEX));
+            } while (result == -Libc.EAGAIN);
+        } finally {
+            Reference.reachabilityFence(data);
         }
+        Libc.require(result, "UFFDIO_COPY");
     }
 
     @Override
