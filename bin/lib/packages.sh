@@ -31,3 +31,8 @@ update_package_lists() {
   local as_root
   package_rights "$1" && "${as_root[@]}" apt-get update -qq
 }
+
+# install_liblua: for the Lua example. Debian's lua5.4 does not depend on the library.
+install_liblua() {
+  PATH=$PATH:/sbin:/usr/sbin ldconfig -p | grep -F liblua5.4.so.0 >/dev/null || install_packages liblua5.4-0
+}

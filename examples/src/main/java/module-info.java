@@ -16,6 +16,7 @@ module io.leasehold.examples {
     exports io.leasehold.examples.graph;
     exports io.leasehold.examples.hashtable;
     exports io.leasehold.examples.kvs;
+    exports io.leasehold.examples.lua;
     exports io.leasehold.examples.memtest;
     exports io.leasehold.examples.payroll;
 
@@ -26,4 +27,6 @@ module io.leasehold.examples {
     exports io.leasehold.examples.votes;
 
     provides io.leasehold.structures.ObjectType with io.leasehold.examples.graph.Adjacency, io.leasehold.examples.votes.Ranking;
+
+    opens io.leasehold.examples.lua to info.picocli;
 }

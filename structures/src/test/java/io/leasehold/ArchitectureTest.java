@@ -47,7 +47,7 @@ final class ArchitectureTest {
                     "client.control", "client.data", "client.call"),
             "structures", List.of("memory", "value", "async", "events", "memory.leased", "handle", "replicated.protocol", "replicated",
                     "map.layout", "map.state", "map.resize", "map", "queue.layout", "queue", "bytes", "counter", "lock", "sorted",
-                    "provider"));
+                    "provider", "arena"));
 
     private static final JavaClasses CLASSES =
             new ClassFileImporter().withImportOption(new ImportOption.DoNotIncludeTests())

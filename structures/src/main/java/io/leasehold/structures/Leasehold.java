@@ -45,6 +45,8 @@ public final class Leasehold implements AutoCloseable {
     private final Set<RemoteAtomicLong> counters = Collections.newSetFromMap(new MapMaker().weakKeys().makeMap());
     private final Set<ReplicatedMemory> memories = Collections.newSetFromMap(new MapMaker().weakKeys().makeMap());
     private final Set<ReplicatedObject<?, ?>> objects = Collections.newSetFromMap(new MapMaker().weakKeys().makeMap());
+    /// These are held strongly, because they have dirty pages to flush.
+    private final Set<RemoteArena> arenas = ConcurrentHashMap.newKeySet();
     private final ConcurrentMap<String, RemoteLock> locks = new MapMaker().weakValues().makeMap();
     private final AtomicBoolean isClosed = new AtomicBoolean();
 
@@ -120,6 +122,14 @@ public final class Leasehold implements AutoCloseable {
         return new ObjectBuilder<>(this, new Spec(Spec.Kind.SORTED_MAP, name, List.of(keys.name(), values.name()), 0, 0),
                 (opened, trustsClocks) -> new RemoteSortedMap<>(own(new ReplicatedObject<>(opened, new SortedMapType(), trustsClocks)),
                         keys, values));
+    }
+
+    /// Begins to open a [RemoteArena]. The client closes it, and so flushes it, unless the caller does so first.
+    public ArenaBuilder arena() {
+        return new ArenaBuilder(session, arena -> {
+            arenas.removeIf(RemoteArena::isClosed);
+            arenas.add(arena);
+        });
     }
 
     /// Returns the client's one handle of the lock `name`. Closing the client ends a hold on it.
@@ -252,6 +262,7 @@ public final class Leasehold implements AutoCloseable {
                 counters.forEach(RemoteAtomicLong::close);
                 memories.forEach(ReplicatedMemory::close);
                 objects.forEach(ReplicatedObject::close);
+                RemoteArena.closeAll(arenas);
             } finally {
                 if (ownsSession) {
                     session.close();
