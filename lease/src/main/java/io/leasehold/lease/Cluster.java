@@ -1,7 +1,7 @@
 package io.leasehold.lease;
 
-import io.leasehold.lease.internal.membership.Registration;
-import io.leasehold.lease.internal.membership.Sightings;
+import com.google.common.collect.Lists;
+import io.leasehold.lease.internal.membership.RegistryView;
 import io.leasehold.lease.internal.time.SystemClock;
 import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.MemcachedConf;
@@ -9,9 +9,8 @@ import io.leasehold.rdma.Rendezvous;
 import io.leasehold.rdma.RendezvousException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.Collections;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
@@ -28,13 +27,11 @@ import org.jspecify.annotations.Nullable;
 /// The board tells where nodes are, and hints at which may be gone. It decides nothing: who is reached, and in which epoch, is
 /// for the nodes themselves to say. While it is away, what was known stays known, and sessions do not notice. Thread-safe.
 public final class Cluster implements AutoCloseable {
-    private static final Duration LOOK_LONGEST = Duration.ofMillis(100);
     private static final System.Logger LOG = System.getLogger(Cluster.class.getName());
 
     private final @Nullable Rendezvous board;
     private final boolean ownsBoard;
     private final LongSupplier clock;
-    private final Sightings sightings;
     private final CopyOnWriteArrayList<Runnable> listeners = new CopyOnWriteArrayList<>();
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition changed = lock.newCondition();
@@ -47,7 +44,6 @@ public final class Cluster implements AutoCloseable {
         this.board = board;
         this.ownsBoard = ownsBoard;
         this.clock = clock;
-        sightings = new Sightings(clock.getAsLong());
     }
 
     /// A cluster of nodes that do not change: they are numbered from 0 on, as listed, and must have been started so.
@@ -97,16 +93,17 @@ public final class Cluster implements AutoCloseable {
 
     private static Cluster watch(Rendezvous board, boolean owned) {
         Cluster cluster = new Cluster(List.of(), board, owned, SystemClock.NANOS);
-        cluster.look(board);
-        Thread thread = Thread.ofPlatform().daemon().name("leasehold-cluster-watch").unstarted(() -> cluster.watchUntilClosed(board));
+        RegistryView view = new RegistryView(board, SystemClock.NANOS);
+        cluster.look(view);
+        Thread thread = Thread.ofPlatform().daemon().name("leasehold-cluster-watch").unstarted(() -> cluster.watchUntilClosed(view));
         cluster.watching = thread;
         thread.start();
         return cluster;
     }
 
-    private void watchUntilClosed(Rendezvous from) {
+    private void watchUntilClosed(RegistryView from) {
         while (!closed) {
-            LockSupport.parkNanos(sightings.pause(LOOK_LONGEST).toNanos());
+            LockSupport.parkNanos(from.pauseNanos());
             if (closed) {
                 return;
             }
@@ -118,17 +115,9 @@ public final class Cluster implements AutoCloseable {
         }
     }
 
-    private void look(Rendezvous from) {
-        Map<Integer, Registration> found = new HashMap<>();
-        for (int number : Membership.numbers(from.lookup(Registration.INDEX))) {
-            byte[] value = from.lookup(Registration.name(number));
-            Registration registration = value == null ? null : Registration.decode(value);
-            if (registration != null && registration.number() == number) {
-                found.put(number, registration);
-            }
-        }
-        sightings.look(found, clock.getAsLong());
-        List<ClusterMember> now = sightings.members();
+    private void look(RegistryView from) {
+        from.poll();
+        List<ClusterMember> now = from.members();
         if (!now.equals(members)) {
             lock.lock();
             try {
@@ -151,10 +140,9 @@ public final class Cluster implements AutoCloseable {
     /// @throws NodeUnavailableException if this client has never heard of it
     public ClusterMember member(int number) {
         List<ClusterMember> now = members;
-        for (ClusterMember member : now) {
-            if (member.number() == number) {
-                return member;
-            }
+        int position = Collections.binarySearch(Lists.transform(now, ClusterMember::number), number);
+        if (position >= 0) {
+            return now.get(position);
         }
         throw new NodeUnavailableException("the cluster has no node " + number + " that this client has heard of; it knows "
                 + now.stream().map(member -> Integer.toString(member.number())).toList()

@@ -3,6 +3,7 @@ package io.leasehold.lease;
 import io.leasehold.lease.internal.time.SystemClock;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
@@ -107,7 +108,8 @@ final class ClusterNames {
         // Those that seem well, in the order of their claims, and then the others.
         List<Integer> claims = Placement.order(name, nodes.numbers());
         List<Integer> order = new ArrayList<>(claims.stream().filter(nodes::seemsWell).toList());
-        claims.stream().filter(number -> !order.contains(number)).forEach(order::add);
+        Set<Integer> well = Set.copyOf(order);
+        claims.stream().filter(number -> !well.contains(number)).forEach(order::add);
         return order;
     }
 

@@ -1,12 +1,15 @@
 package io.leasehold.lease;
 
 import io.leasehold.lease.internal.membership.Registration;
+import io.leasehold.lease.internal.membership.RegistryView;
+import io.leasehold.lease.internal.membership.Summariser;
+import io.leasehold.lease.internal.membership.SummaryHeader;
 import io.leasehold.lease.internal.time.SystemClock;
 import io.leasehold.rdma.Rendezvous;
 import io.leasehold.rdma.RendezvousException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.TreeSet;
+import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
@@ -31,10 +34,15 @@ public final class Membership implements AutoCloseable {
     // Of the thread that beats.
     private boolean hasWarned;
     private boolean isCutOff;
+    private final Summariser summariser;
+    private boolean isLarge;
+    /// The fingerprint of the last index in which the node found itself.
+    private @Nullable Long listedIn;
 
     private Membership(Rendezvous board, Registration registration) {
         this.board = board;
         this.registration = registration;
+        summariser = new Summariser(board, registration.epoch(), SystemClock.NANOS);
         beating = Thread.ofPlatform().daemon().name("leasehold-membership-" + registration.number()).unstarted(this::beat);
     }
 
@@ -77,38 +85,43 @@ public final class Membership implements AutoCloseable {
 
     private void register() {
         board.publish(Registration.name(registration.number()), registration.encode());
+        // The index grows with the cluster, so the nodes of a large one read it only when it may have changed.
+        SummaryHeader header = isLarge ? summariser.watch() : null;
+        if (header == null || listedIn == null || header.index() != listedIn) {
+            joinIndex();
+        }
+    }
+
+    private void joinIndex() {
         byte[] index = board.lookup(Registration.INDEX);
-        TreeSet<Integer> numbers = numbers(index);
+        Set<Integer> numbers = RegistryView.numbers(index);
         if (numbers.add(registration.number())) {
+            listedIn = null;
             // Of two that add themselves at once one may be lost; it finds that out with its next beat.
             board.publish(Registration.INDEX, String.join(",", numbers.stream().map(String::valueOf).toList())
                     .getBytes(StandardCharsets.UTF_8));
+        } else {
+            listedIn = SummaryHeader.fingerprint(index);
         }
-    }
-
-    /// The numbers in an index; what is no number is passed over.
-    static TreeSet<Integer> numbers(byte @Nullable [] index) {
-        TreeSet<Integer> numbers = new TreeSet<>();
-        if (index != null) {
-            for (String number : new String(index, StandardCharsets.UTF_8).split(",")) {
-                if (number.matches("\\d{1,4}") && Integer.parseInt(number) <= 1023) {
-                    numbers.add(Integer.parseInt(number));
-                }
-            }
-        }
-        return numbers;
+        isLarge |= numbers.size() > RegistryView.SMALL_NODES_MAX;
     }
 
     private void beat() {
+        long dueNanos = SystemClock.NANOS.getAsLong() + registration.period().toNanos();
         while (!closed) {
-            LockSupport.parkNanos(registration.period().toNanos());
-            if (closed) {
-                return;
+            LockSupport.parkNanos(Math.min(dueNanos - SystemClock.NANOS.getAsLong(), summariser.pauseNanos()));
+            boolean isDue = SystemClock.NANOS.getAsLong() - dueNanos >= 0;
+            if (closed || !(isDue || summariser.hasRole())) {
+                continue;
             }
-            registration = registration.next();
             try {
-                warnOfOther();
-                register();
+                if (isDue) {
+                    dueNanos = SystemClock.NANOS.getAsLong() + registration.period().toNanos();
+                    registration = registration.next();
+                    warnOfOther();
+                    register();
+                }
+                summariser.poll();
                 isCutOff = false;
             } catch (RendezvousException | IllegalStateException e) {
                 // One warning for each outage.

@@ -3,6 +3,7 @@ package io.leasehold.lease;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.lease.internal.membership.Registration;
+import io.leasehold.lease.internal.membership.RegistryView;
 import io.leasehold.rdma.EndpointAddress;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -34,6 +35,6 @@ final class RegistrationProperties {
                 Duration.ofMillis(500), 7);
         assertThat(registration.encode()).asString(StandardCharsets.UTF_8)
                 .isEqualTo("leasehold-node-1 2 soft:10.0.0.1:7471 abc 4096 500 7");
-        assertThat(Membership.numbers("3,x,1,1024,,99999".getBytes(StandardCharsets.UTF_8))).containsExactly(1, 3);
+        assertThat(RegistryView.numbers("3,x,1,1024,,99999".getBytes(StandardCharsets.UTF_8))).containsExactly(1, 3);
     }
 }

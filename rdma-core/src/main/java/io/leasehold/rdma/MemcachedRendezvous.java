@@ -179,6 +179,19 @@ final class MemcachedRendezvous implements Rendezvous {
     }
 
     @Override
+    public Map<String, byte[]> lookupAll(List<String> names) {
+        Map<String, String> namesByKey = new HashMap<>();
+        names.forEach(name -> namesByKey.put(keys.key("value", name), name));
+        Map<String, byte[]> byKey = names.isEmpty() ? null : answer(client -> client.asyncGetBulk(namesByKey.keySet(), Bytes.INSTANCE),
+                "lookup of " + names.size() + " names", Deadline.after(timeout));
+        Map<String, byte[]> found = new HashMap<>();
+        if (byKey != null) {
+            byKey.forEach((key, value) -> found.put(namesByKey.get(key), value));
+        }
+        return found;
+    }
+
+    @Override
     public byte[] await(String name, Duration patience) {
         Deadline deadline = Deadline.after(patience);
         String phase = "await " + name;

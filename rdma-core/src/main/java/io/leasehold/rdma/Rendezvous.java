@@ -1,6 +1,9 @@
 package io.leasehold.rdma;
 
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /// A bulletin board where the processes of one cluster find each other: small named values and barriers.
@@ -55,6 +58,20 @@ public interface Rendezvous extends AutoCloseable {
     ///
     /// @throws RendezvousException if the server cannot be reached in time
     byte @Nullable [] lookup(String name);
+
+    /// The values that there are under `names`, by name. A memcached gets one request for all of them.
+    ///
+    /// @throws RendezvousException if the server cannot be reached in time
+    default Map<String, byte[]> lookupAll(List<String> names) {
+        Map<String, byte[]> found = new HashMap<>();
+        for (String name : names) {
+            byte[] value = lookup(name);
+            if (value != null) {
+                found.put(name, value);
+            }
+        }
+        return found;
+    }
 
     /// Waits until there is a value under `name`.
     ///

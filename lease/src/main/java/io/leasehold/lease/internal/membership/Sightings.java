@@ -23,9 +23,14 @@ public final class Sightings {
     private long lookedNanos;
 
     /// @param silentNanos for how long it has not changed
-    private record Sighting(Registration registration, long silentNanos) {
+    /// @param isAdopted whether the silence comes from a summary, so that the registration's heartbeat is out of date
+    private record Sighting(Registration registration, long silentNanos, boolean isAdopted) {
         boolean isSuspect() {
-            return silentNanos >= SILENCE_PERIODS * registration.period().toNanos();
+            return silentNanos >= suspectNanos();
+        }
+
+        long suspectNanos() {
+            return (long) (SILENCE_PERIODS * registration.period().toNanos());
         }
 
         long lookNanos() {
@@ -46,13 +51,33 @@ public final class Sightings {
         long passed = nowNanos - lookedNanos;
         lookedNanos = nowNanos;
         seen.replaceAll((_, sighting) -> new Sighting(sighting.registration,
-                sighting.silentNanos + Math.min(passed, 2 * sighting.lookNanos())));
+                sighting.silentNanos + Math.min(passed, 2 * sighting.lookNanos()), sighting.isAdopted));
         found.forEach((number, registration) -> {
             Sighting before = seen.get(number);
-            if (before == null || !before.registration.equals(registration)) {
-                seen.put(number, new Sighting(registration, 0));
+            if (before != null && before.isAdopted && before.registration.epoch() == registration.epoch()) {
+                seen.put(number, new Sighting(registration, before.silentNanos, false));
+            } else if (before == null || !before.registration.equals(registration)) {
+                seen.put(number, new Sighting(registration, 0, false));
             }
         });
+    }
+
+    /// Takes over the verdicts of a summary on the nodes that it [#knows].
+    void adopt(Summary summary) {
+        for (Summary.Node node : summary.nodes()) {
+            seen.computeIfPresent(node.number(), (_, known) -> known.registration.epoch() != node.epoch() ? known
+                    : new Sighting(known.registration, node.isSuspect() ? known.suspectNanos() : 0, true));
+        }
+    }
+
+    /// Whether it has the registration of this run of the node.
+    boolean knows(Summary.Node node) {
+        Sighting known = seen.get(node.number());
+        return known != null && known.registration.epoch() == node.epoch();
+    }
+
+    int size() {
+        return seen.size();
     }
 
     /// All nodes that were ever seen, by number.
