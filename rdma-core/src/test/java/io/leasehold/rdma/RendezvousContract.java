@@ -45,6 +45,22 @@ interface RendezvousContract {
     }
 
     @Test
+    default void manyValuesAreLookedUpAtOnce() {
+        try (Rendezvous one = join("c"); Rendezvous two = join("c")) {
+            String tooLongForAKey = "ä ".repeat(200);
+            List<String> names = new ArrayList<>(List.of(tooLongForAKey));
+            for (int i = 0; i < 1024; i++) {
+                names.add("member/" + i);
+            }
+            one.publish("member/1023", new byte[] {1});
+            one.publish(tooLongForAKey, new byte[] {2});
+            assertThat(two.lookupAll(names)).hasSize(2).containsEntry("member/1023", new byte[] {1})
+                    .containsEntry(tooLongForAKey, new byte[] {2});
+            assertThat(two.lookupAll(List.of())).isEmpty();
+        }
+    }
+
+    @Test
     default void aValueIsACopy() {
         try (Rendezvous one = join("c")) {
             byte[] value = {1, 2, 3};
