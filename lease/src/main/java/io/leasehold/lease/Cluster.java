@@ -27,6 +27,11 @@ import org.jspecify.annotations.Nullable;
 /// The board tells where nodes are, and hints at which may be gone. It decides nothing: who is reached, and in which epoch, is
 /// for the nodes themselves to say. While it is away, what was known stays known, and sessions do not notice. Thread-safe.
 public final class Cluster implements AutoCloseable {
+    /// The [idle timeout][#setIdleTimeout] unless the program sets another.
+    public static final Duration IDLE_TIMEOUT = Duration.ofSeconds(10);
+
+    private static final Duration IDLE_TIMEOUT_MIN = Duration.ofMillis(1);
+    private static final Duration IDLE_TIMEOUT_MAX = Duration.ofDays(1);
     private static final System.Logger LOG = System.getLogger(Cluster.class.getName());
 
     private final @Nullable Rendezvous board;
@@ -37,6 +42,7 @@ public final class Cluster implements AutoCloseable {
     private final Condition changed = lock.newCondition();
     private volatile List<ClusterMember> members;
     private volatile @Nullable Thread watching;
+    private volatile Duration idleTimeout = IDLE_TIMEOUT;
     private volatile boolean closed;
 
     private Cluster(List<ClusterMember> members, @Nullable Rendezvous board, boolean ownsBoard, LongSupplier clock) {
@@ -172,6 +178,23 @@ public final class Cluster implements AutoCloseable {
         } finally {
             lock.unlock();
         }
+    }
+
+    /// Sets how long a session stays connected to a node at which it holds and does nothing, for sessions that connect from now on. Their
+    /// next operation at that node connects again, which the program notices only as latency.
+    ///
+    /// @param timeout 1 ms to a day, or zero to stay connected
+    /// @throws IllegalArgumentException for any other time
+    public void setIdleTimeout(Duration timeout) {
+        if (!timeout.isZero() && (timeout.compareTo(IDLE_TIMEOUT_MIN) < 0 || timeout.compareTo(IDLE_TIMEOUT_MAX) > 0)) {
+            throw new IllegalArgumentException("the idle timeout " + timeout + " is outside 1 ms to a day; zero stays connected");
+        }
+        idleTimeout = timeout;
+    }
+
+    /// See [#setIdleTimeout].
+    public Duration idleTimeout() {
+        return idleTimeout;
     }
 
     /// Has `listener` run after every change of [#members()], on the thread that watches the board: it must be quick.

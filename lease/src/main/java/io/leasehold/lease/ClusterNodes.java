@@ -1,5 +1,7 @@
 package io.leasehold.lease;
 
+import io.leasehold.lease.internal.client.control.Holdings;
+import io.leasehold.lease.internal.client.control.SessionTimer;
 import io.leasehold.lease.internal.time.SystemClock;
 import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.RdmaDevice;
@@ -8,16 +10,18 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
+import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Function;
 import java.util.function.IntPredicate;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// The nodes of a cluster that a session is connected to, each when it is first needed, and then for good: a node that was started
+/// The nodes of a cluster that a session is connected to, each when it is needed, and until it has been idle there. A node that was started
 /// anew is not connected to again, since whatever the session remembers of it is about its former run. Thread-safe.
 final class ClusterNodes implements SessionNodes {
     private static final int NODES_MAX = 1024;
@@ -25,13 +29,15 @@ final class ClusterNodes implements SessionNodes {
 
     private final Cluster cluster;
     private final RdmaDevice device;
+    private final boolean ownsDevice;
     private final SessionOptions options;
     private final Supplier<UUID> ids;
-    private final AtomicReferenceArray<@Nullable SessionCore> cores = new AtomicReferenceArray<>(NODES_MAX);
+    private final AtomicReferenceArray<@Nullable Succession> successions = new AtomicReferenceArray<>(NODES_MAX);
     private final ReentrantLock[] connecting = new ReentrantLock[LOCKS];
     private final AtomicReferenceArray<@Nullable Failure> failures = new AtomicReferenceArray<>(NODES_MAX);
     private final AtomicInteger turn;
     private final Companions companions;
+    private volatile @Nullable Future<?> idleChecks;
     private volatile boolean closed;
 
     /// That a node could not be connected to.
@@ -43,10 +49,11 @@ final class ClusterNodes implements SessionNodes {
     private record Failure(EndpointAddress address, int attempts, long nanos, long retryNanos, NodeUnavailableException cause) {
     }
 
-    /// @param device to be closed with the session
-    ClusterNodes(Cluster cluster, RdmaDevice device, SessionOptions options, Supplier<UUID> ids) {
+    /// @param ownsDevice whether the device is closed with the session
+    ClusterNodes(Cluster cluster, RdmaDevice device, boolean ownsDevice, SessionOptions options, Supplier<UUID> ids) {
         this.cluster = cluster;
         this.device = device;
+        this.ownsDevice = ownsDevice;
         this.options = options;
         this.ids = ids;
         companions = new Companions(device, options, ids);
@@ -56,8 +63,12 @@ final class ClusterNodes implements SessionNodes {
         }
     }
 
-    /// Connects to one node, whichever answers first.
+    /// Connects to one node, whichever answers first, and begins to check for idle sessions.
     void connectAny() {
+        long idleNanos = SystemClock.nanosOf(cluster.idleTimeout());
+        if (idleNanos > 0) {
+            idleChecks = SessionTimer.every(idleNanos / Holdings.QUIET_CHECKS, () -> connected().forEach(Succession::releaseIfIdle));
+        }
         NodeUnavailableException failure = null;
         for (int number : order(Placement.anywhere())) {
             try {
@@ -73,34 +84,43 @@ final class ClusterNodes implements SessionNodes {
 
     @Override
     public SessionCore at(int node) {
+        return succession(node).first().resumable().resumed();
+    }
+
+    /// The sessions at a node, of which this connects the first if there is none.
+    Succession succession(int node) {
         if (node < 0 || node >= NODES_MAX) {
             throw new IllegalArgumentException("node " + node + " is outside 0 to " + (NODES_MAX - 1));
         }
-        SessionCore core = cores.get(node);
-        return core != null ? core : connect(node);
+        Succession known = successions.get(node);
+        return known != null ? known : connect(node);
     }
 
-    private SessionCore connect(int node) {
+    private Stream<Succession> connected() {
+        return IntStream.range(0, NODES_MAX).mapToObj(successions::get).filter(Objects::nonNull);
+    }
+
+    private Succession connect(int node) {
         ReentrantLock lock = connecting[node % LOCKS];
         long arrivedNanos = SystemClock.NANOS.getAsLong();
         lock.lock();
         try {
-            SessionCore core = cores.get(node);
-            if (core != null) {
-                return core;
+            Succession known = successions.get(node);
+            if (known != null) {
+                return known;
             }
             if (closed) {
                 throw new IllegalStateException("session is closed; node " + node + " was not connected to");
             }
             ClusterMember member = cluster.member(node);
-            core = connect(member, arrivedNanos);
+            SessionCore core = connect(member, arrivedNanos);
             if (core.node() != node) {
                 core.close();
                 throw new NodeUnavailableException("the node at " + member.address() + " says that it is node " + core.node()
                         + ", not " + node + "; start it with that number, or correct the list of nodes");
             }
-            cores.set(node, core);
-            return core;
+            successions.set(node, core.succession());
+            return core.succession();
         } finally {
             lock.unlock();
         }
@@ -118,7 +138,7 @@ final class ClusterNodes implements SessionNodes {
                     + " ms ago, and is not tried again yet: " + last.cause.getMessage(), last.cause);
         }
         try {
-            SessionCore core = new Succession(device, false, () -> cluster.member(member.number()).address(), options, ids).first();
+            SessionCore core = new Succession(device, false, () -> cluster.member(member.number()).address(), options, ids, true).first();
             failures.set(member.number(), null);
             return core;
         } catch (NodeUnavailableException e) {
@@ -137,7 +157,7 @@ final class ClusterNodes implements SessionNodes {
 
     @Override
     public SessionCore any() {
-        return IntStream.range(0, NODES_MAX).mapToObj(cores::get).filter(Objects::nonNull).findFirst().orElseThrow();
+        return connected().findFirst().orElseThrow().first();
     }
 
     @Override
@@ -170,14 +190,20 @@ final class ClusterNodes implements SessionNodes {
         return well;
     }
 
-    boolean seemsWell(int node, Predicate<SessionCore> isConnected) {
-        SessionCore core = cores.get(node);
-        return core == null ? !cluster.member(node).isSuspect() : isConnected.test(core);
+    /// @param session chooses among the sessions at the node
+    boolean seemsWell(int node, Function<Succession, ResumableSession> session) {
+        Succession known = successions.get(node);
+        return known == null ? !cluster.member(node).isSuspect() : seemsWell(node, session.apply(known));
+    }
+
+    /// An idle session hears nothing from its node, so the registry's hint counts again.
+    boolean seemsWell(int node, ResumableSession session) {
+        return session.isIdle() ? !cluster.member(node).isSuspect() : session.isOpen();
     }
 
     @Override
     public boolean seemsWell(int node) {
-        return seemsWell(node, core -> core.state().isOpen());
+        return seemsWell(node, known -> known.first().resumable());
     }
 
     @Override
@@ -201,18 +227,19 @@ final class ClusterNodes implements SessionNodes {
     @Override
     public void close() {
         closed = true;
+        Future<?> checks = idleChecks;
+        if (checks != null) {
+            checks.cancel(false);
+        }
         for (int i = 0; i < LOCKS; i++) {
             // Whoever is connecting finishes first, and nobody begins.
             connecting[i].lock();
             connecting[i].unlock();
         }
-        for (int i = 0; i < NODES_MAX; i++) {
-            SessionCore core = cores.get(i);
-            if (core != null) {
-                core.succession().close();
-            }
-        }
+        connected().forEach(Succession::close);
         companions.close();
-        device.close();
+        if (ownsDevice) {
+            device.close();
+        }
     }
 }

@@ -9,7 +9,7 @@ import java.util.concurrent.ConcurrentHashMap;
 /// so what it remembers of a node belongs to one session there. Thread-safe.
 final class ClusterSuccessor implements SessionNodes {
     private final ClusterNodes origin;
-    private final Map<Integer, SessionCore> cores = new ConcurrentHashMap<>();
+    private final Map<Integer, ResumableSession> sessions = new ConcurrentHashMap<>();
 
     ClusterSuccessor(ClusterNodes origin) {
         this.origin = origin;
@@ -17,12 +17,12 @@ final class ClusterSuccessor implements SessionNodes {
 
     @Override
     public SessionCore at(int node) {
-        SessionCore known = cores.get(node);
-        if (known != null) {
-            return known;
+        ResumableSession known = sessions.get(node);
+        if (known == null) {
+            ResumableSession open = origin.succession(node).awaitOpen(0).resumable();
+            known = Objects.requireNonNullElse(sessions.putIfAbsent(node, open), open);
         }
-        SessionCore open = origin.at(node).succession().awaitOpen(0);
-        return Objects.requireNonNullElse(cores.putIfAbsent(node, open), open);
+        return known.resumed();
     }
 
     @Override
@@ -42,8 +42,8 @@ final class ClusterSuccessor implements SessionNodes {
 
     @Override
     public boolean seemsWell(int node) {
-        SessionCore known = cores.get(node);
-        return known != null ? known.state().isOpen() : origin.seemsWell(node, core -> core.succession().isConnected());
+        ResumableSession known = sessions.get(node);
+        return known != null ? origin.seemsWell(node, known) : origin.seemsWell(node, Succession::latest);
     }
 
     @Override

@@ -24,13 +24,20 @@ import java.util.List;
 public final class HeapSweep implements AutoCloseable {
     private final RemoteHeap heap;
     private final long heapId;
+    private final SessionHold hold;
     private final SweepBegun begun;
     private boolean hasEnded;
 
     HeapSweep(RemoteHeap heap, boolean isUrgent) {
         this.heap = heap;
         heapId = heap.identity().id();
-        begun = heap.call("begin a sweep", new BeginSweep(heapId, isUrgent), SweepBegun.class);
+        hold = heap.keepConnected();
+        try {
+            begun = heap.call("begin a sweep", new BeginSweep(heapId, isUrgent), SweepBegun.class);
+        } catch (RuntimeException e) {
+            hold.close();
+            throw e;
+        }
     }
 
     /// Whether a writer has ended since the last sweep without giving everything back.
@@ -82,6 +89,7 @@ public final class HeapSweep implements AutoCloseable {
     private void end(SweepEnd end) {
         heap.call("end a sweep", new EndSweep(heapId, begun.sweep(), end), Done.class);
         hasEnded = true;
+        hold.close();
     }
 
     /// Gives up a sweep that has not ended, so that a later one does its work.
@@ -93,6 +101,7 @@ public final class HeapSweep implements AutoCloseable {
             } catch (LeaseException | IllegalStateException _) {
                 // The role also ends with the session, and when its holder is silent.
                 hasEnded = true;
+                hold.close();
             }
         }
     }

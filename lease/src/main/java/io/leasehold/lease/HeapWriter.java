@@ -7,10 +7,11 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Done;
 ///
 /// A writer [registers][#register()] before it allocates, links or unlinks a block. It closes when all its operations have ended and it
 /// has retired all that it holds, and it does so soon after a sweep has recalled it. From then on the node refuses its requests. The end
-/// of its session closes it too, and leaves what it held to the next sweep.
+/// of its session closes it too, and leaves what it held to the next sweep. Until it is closed, it keeps the session from going idle.
 ///
 /// At a node that does not [offer upkeep][Session#offersUpkeep()], a writer registers nothing. Thread-safe.
 public final class HeapWriter implements AutoCloseable {
+    private final SessionHold hold;
     private final SessionCore core;
     private final long heapId;
     private final long number;
@@ -20,12 +21,13 @@ public final class HeapWriter implements AutoCloseable {
     private volatile boolean isRegistered;
     private volatile boolean isClean = true;
 
-    HeapWriter(SessionCore core, RemoteHeap heap, Runnable onRecall) {
-        this.core = core;
+    HeapWriter(RemoteHeap heap, Runnable onRecall) {
+        hold = heap.keepConnected();
+        core = hold.core();
         this.onRecall = onRecall;
         heapId = heap.identity().id();
         number = core.offersUpkeep() ? core.notices().newWriter() : 0;
-        this.heap = heap.as(number);
+        this.heap = heap.as(core, number);
         isRegistered = number == 0;
     }
 
@@ -67,5 +69,6 @@ public final class HeapWriter implements AutoCloseable {
         if (wasSent) {
             core.notices().removeWriter(number, isClean);
         }
+        hold.close();
     }
 }

@@ -79,7 +79,7 @@ final class NodeNames {
     /// The caller of the allocation `target`, if the node offers calls.
     Optional<Caller> caller(Identity target) {
         requireThisEpoch(target);
-        return core.caller(target.id());
+        return core.resumable().kept().caller(target.id());
     }
 
     private void requireThisEpoch(Identity within) {

@@ -13,12 +13,12 @@ record OneNode(SessionCore core, boolean owned) implements SessionNodes {
             throw new IllegalArgumentException("node " + node + " is not node " + core.node()
                     + ", which this session is connected to; connect to a cluster to reach several");
         }
-        return core;
+        return core.resumable().resumed();
     }
 
     @Override
     public SessionCore only(String operation) {
-        return core;
+        return core.resumable().current();
     }
 
     @Override
@@ -33,7 +33,7 @@ record OneNode(SessionCore core, boolean owned) implements SessionNodes {
 
     @Override
     public boolean seemsWell(int node) {
-        return core.state().isOpen();
+        return core.resumable().isOpen();
     }
 
     @Override

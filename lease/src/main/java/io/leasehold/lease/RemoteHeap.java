@@ -69,8 +69,18 @@ public final class RemoteHeap {
         return identity;
     }
 
-    RemoteHeap as(long writerNumber) {
-        return new RemoteHeap(core, identity, created, isDestroyed, writerNumber);
+    RemoteHeap as(SessionCore writers, long writerNumber) {
+        return new RemoteHeap(writers, identity, created, isDestroyed, writerNumber);
+    }
+
+    /// Keeps a cluster's session connected to the heap's node until the result is closed. It connects again if the session was idle.
+    public SessionHold keepConnected() {
+        return core.resumable().hold();
+    }
+
+    /// The session that allocates and retires. The node protects the extents of a client without a writer only while its session lives.
+    private SessionCore allocator() {
+        return writer == 0 ? core.resumable().kept() : core;
     }
 
     /// The same heap for another session of its node, such as a [successor][Session#successor]. It does not ask the node.
@@ -89,12 +99,13 @@ public final class RemoteHeap {
     ///
     /// @param onRecall runs after each heartbeat for as long as a sweep waits for the writer; it must not block
     public HeapWriter writer(Runnable onRecall) {
-        return new HeapWriter(core, this, onRecall);
+        return new HeapWriter(this, onRecall);
     }
 
     /// Has `listener` run after each heartbeat for as long as the heap needs a sweep. It must not block, and the session holds it weakly.
+    /// A cluster's session forgets it when it goes idle at the node, which [#keepConnected()] prevents.
     public void onSweepNeeded(Runnable listener) {
-        core.notices().onSweepNeeded(identity.id(), listener);
+        core.resumable().current().notices().onSweepNeeded(identity.id(), listener);
     }
 
     /// Begins a sweep.
@@ -115,7 +126,9 @@ public final class RemoteHeap {
 
     <R extends Reply> R call(String operation, Request request, Class<R> expected) {
         try {
-            return core.call(operation + " in heap " + name, request, expected);
+            // A writer's number means something only in the session that issued it.
+            return writer == 0 ? core.call(operation + " in heap " + name, request, expected)
+                    : core.callHere(operation + " in heap " + name, request, expected);
         } catch (NoSuchNameException e) {
             isDestroyed.set(true);
             throw identity.gone(e);
@@ -196,18 +209,19 @@ public final class RemoteHeap {
     /// @return as many as there are, at least one
     public List<Extent> allocate(HeapKind kind, long minBytes, long preferredBytes, int count) {
         String operation = "allocate in heap " + name;
-        core.state().requireOpen(operation);
+        SessionCore session = allocator();
+        session.state().requireOpen(operation);
         // Memory that this session has retired may wait for leases that it has given up, but not told the node of yet.
-        core.flushDepartures();
+        session.flushDepartures();
         AllocateExtent allocate = new AllocateExtent(identity.id(), kind, minBytes, preferredBytes);
         List<ControlCall> calls = IntStream.range(0, count).mapToObj(i -> writer == 0 ? allocate : new AllocateAs(writer, i > 0, allocate))
                 .map(request -> new ControlCall(operation, request, core.deadline(), null)).toList();
-        core.control().start(calls);
+        session.control().start(calls);
         List<Extent> extents = new ArrayList<>(count);
         LeaseException failure = null;
         for (ControlCall call : calls) {
             try {
-                Allocated reply = core.expect(call, Allocated.class);
+                Allocated reply = session.expect(call, Allocated.class);
                 extents.add(new Extent(Session.address(core, reply.offset()), reply.lengthBytes()));
             } catch (NoSuchNameException e) {
                 isDestroyed.set(true);
@@ -231,7 +245,7 @@ public final class RemoteHeap {
     public void retire(List<Extent> ranges) {
         for (int from = 0; from < ranges.size(); from += RETIRED_MAX) {
             List<Extent> part = ranges.subList(from, Math.min(ranges.size(), from + RETIRED_MAX));
-            core.call("retire in heap " + name, retirement(part), Done.class);
+            allocator().callHere("retire in heap " + name, retirement(part), Done.class);
         }
     }
 
@@ -239,7 +253,8 @@ public final class RemoteHeap {
     /// [Batch#executeAsync()].
     public CompletableFuture<Void> retireAsync(List<Extent> ranges) {
         CompletableFuture<Void> future = new CompletableFuture<>();
-        core.state().requireOpen("retire in heap " + name);
+        SessionCore session = allocator();
+        session.state().requireOpen("retire in heap " + name);
         ControlCall retire = new ControlCall("retire in heap " + name, retirement(ranges), core.deadline(), (call, end) -> {
             switch (end) {
                 case RuntimeException failure -> future.completeExceptionally(failure);
@@ -247,7 +262,7 @@ public final class RemoteHeap {
                 default -> future.complete(null);
             }
         });
-        core.control().start(List.of(retire));
+        session.control().start(List.of(retire));
         return future;
     }
 
@@ -274,9 +289,10 @@ public final class RemoteHeap {
         return acquireAll(requests, false);
     }
 
-    /// The way to call the node's providers on this heap, or empty if the node does not offer calls. This does not ask the node.
+    /// The way to call the node's providers on this heap, or empty if the node does not offer calls. A cluster's session stays connected
+    /// to the node from then on. This does not ask the node unless the session was idle there.
     public Optional<Caller> caller() {
-        return core.caller(identity.id());
+        return core.resumable().kept().caller(identity.id());
     }
 
     /// Whether one call costs less than several dependent one-sided operations. That is so over TCP, where each takes the node's CPU and a
@@ -287,10 +303,11 @@ public final class RemoteHeap {
 
     /// Whether the node offers calls, and hence [#awaitChange]. This does not ask the node.
     public boolean canAwaitChange() {
-        return caller().isPresent();
+        return core.caller(identity.id()).isPresent();
     }
 
-    /// Waits at the node until a word differs from the value that the caller saw. It needs no lease, and never blocks the caller.
+    /// Waits at the node until a word differs from the value that the caller saw. It needs no lease, and blocks the caller only to connect
+    /// a session that was idle.
     ///
     /// The node polls the words, so it misses a change that is undone within a few milliseconds. Cancelling the future withdraws the wait.
     /// The future fails as that of a [Caller#query] does, and at the latest one request timeout after `timeout`.
@@ -300,7 +317,9 @@ public final class RemoteHeap {
     /// @throws IllegalArgumentException if there are no or too many words, or one is unaligned or at another node
     /// @throws UnsupportedOperationException unless [#canAwaitChange]
     public CompletableFuture<Boolean> awaitChange(Map<RemoteAddress, Long> expected, Duration timeout) {
-        Caller caller = caller().orElseThrow(() -> new UnsupportedOperationException("node " + core.node() + " does not offer calls"));
+        if (!canAwaitChange()) {
+            throw new UnsupportedOperationException("node " + core.node() + " does not offer calls");
+        }
         List<AwaitChange.Word> words = new ArrayList<>();
         expected.forEach((address, value) -> {
             if (address.node() != core.node()) {
@@ -309,8 +328,9 @@ public final class RemoteHeap {
             words.add(new AwaitChange.Word(address.offset(), value));
         });
         long timeoutNanos = SystemClock.nanosOf(timeout);
-        CompletableFuture<byte[]> call = caller.query(AwaitChange.PROVIDER, new AwaitChange(timeoutNanos, words).encode(),
-                Duration.ofNanos(timeoutNanos).plusNanos(core.requestTimeoutNanos()));
+        byte[] request = new AwaitChange(timeoutNanos, words).encode();
+        CompletableFuture<byte[]> call = core.resumable().holding(session -> session.caller(identity.id()).orElseThrow()
+                .query(AwaitChange.PROVIDER, request, Duration.ofNanos(timeoutNanos).plusNanos(core.requestTimeoutNanos())));
         // A dependent stage would neither pass a cancellation back to the call, nor fail with the bare exception.
         CompletableFuture<Boolean> changed = new CompletableFuture<>();
         changed.whenComplete((_, _) -> call.cancel(false));

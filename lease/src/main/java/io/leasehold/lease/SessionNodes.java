@@ -4,13 +4,13 @@ import java.util.List;
 
 /// The nodes that a session is connected to.
 sealed interface SessionNodes extends AutoCloseable permits OneNode, ClusterNodes, ClusterSuccessor {
-    /// The part of the session at a node.
+    /// The part of the session at a node, which is connected again if it was idle.
     ///
     /// @throws NodeUnavailableException if it cannot be reached
     /// @throws IllegalArgumentException if the session is not meant to reach it
     SessionCore at(int node);
 
-    /// The only node.
+    /// The only node. Its session may be idle, so a caller that needs the connection [holds][ResumableSession#hold()] it.
     ///
     /// @throws IllegalStateException if there may be several, naming `operation`
     SessionCore only(String operation);

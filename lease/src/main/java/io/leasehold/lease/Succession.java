@@ -25,10 +25,11 @@ final class Succession {
     private final Supplier<UUID> ids;
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition changed = lock.newCondition();
-    private final SessionCore first;
+    private final boolean mayIdle;
+    private final ResumableSession first;
     private final Companions companions;
     // Changed under the lock.
-    private volatile SessionCore latest;
+    private volatile ResumableSession latest;
     private boolean isConnecting;
     private boolean isClosed;
     private volatile boolean allowsSuccessors = true;
@@ -39,17 +40,28 @@ final class Succession {
     /// @param address is asked before each attempt, since a node of a cluster may return elsewhere
     /// @param ids unique and hard to guess
     Succession(RdmaDevice device, boolean ownsDevice, Supplier<EndpointAddress> address, SessionOptions options, Supplier<UUID> ids) {
+        this(device, ownsDevice, address, options, ids, false);
+    }
+
+    /// @param mayIdle whether [#releaseIfIdle()] may end sessions; they must not own the device then
+    Succession(RdmaDevice device, boolean ownsDevice, Supplier<EndpointAddress> address, SessionOptions options, Supplier<UUID> ids,
+            boolean mayIdle) {
+        this.mayIdle = mayIdle;
         this.device = device;
         this.address = address;
         this.options = options;
         this.ids = ids;
         companions = new Companions(device, options, ids);
-        first = SessionCore.connect(this, device, ownsDevice, address.get(), options, ids.get());
+        first = new ResumableSession(this, session -> connect(session, address.get(), ownsDevice));
         latest = first;
     }
 
     SessionCore first() {
-        return first;
+        return first.current();
+    }
+
+    void releaseIfIdle() {
+        latest.releaseIfIdle();
     }
 
     Companions companions() {
@@ -60,18 +72,17 @@ final class Succession {
         allowsSuccessors = false;
     }
 
-    /// Whether the latest session is open. If not, this asks for a successor and does not wait.
-    boolean isConnected() {
-        if (latest.state().isOpen()) {
-            return true;
+    /// The latest session. If it has ended, this asks for a successor and does not wait.
+    ResumableSession latest() {
+        if (!latest.isOpen()) {
+            lock.lock();
+            try {
+                startConnecting();
+            } finally {
+                lock.unlock();
+            }
         }
-        lock.lock();
-        try {
-            startConnecting();
-            return false;
-        } finally {
-            lock.unlock();
-        }
+        return latest;
     }
 
     /// Returns an open session, and keeps the interrupt status.
@@ -80,21 +91,23 @@ final class Succession {
     SessionCore awaitOpen(long timeoutNanos) {
         boolean isInterrupted = false;
         long deadlineNanos = SystemClock.NANOS.getAsLong() + timeoutNanos;
+        // An idle session learns only by connecting that it has lost its node.
+        latest.resumed();
         lock.lock();
         try {
-            while (isClosed || !latest.state().isOpen()) {
+            while (isClosed || !latest.isOpen()) {
                 if (isClosed || !allowsSuccessors) {
-                    throw new IllegalStateException("session is closed; it has no successor at " + first.state().node());
+                    throw new IllegalStateException("session is closed; it has no successor at " + first().state().node());
                 }
                 startConnecting();
                 if (deadlineNanos - SystemClock.NANOS.getAsLong() <= 0) {
-                    RuntimeException cause = lastFailure != null ? lastFailure : latest.state().exception("reconnecting");
-                    throw new NodeUnavailableException("node " + first.node() + " is not connected, and the client keeps trying: "
+                    RuntimeException cause = lastFailure != null ? lastFailure : latest.current().state().exception("reconnecting");
+                    throw new NodeUnavailableException("node " + first().node() + " is not connected, and the client keeps trying: "
                             + cause.getMessage(), cause);
                 }
                 isInterrupted |= awaitChange(deadlineNanos);
             }
-            return latest;
+            return latest.current();
         } finally {
             lock.unlock();
             if (isInterrupted) {
@@ -115,21 +128,21 @@ final class Succession {
     }
 
     private void startConnecting() {
-        if (allowsSuccessors && !isConnecting && !isClosed && !latest.state().isOpen()) {
+        if (allowsSuccessors && !isConnecting && !isClosed && !latest.isOpen()) {
             isConnecting = true;
-            SessionCore ended = latest;
+            ResumableSession ended = latest;
             Thread.ofVirtual().name("leasehold-successor").start(() -> succeed(ended));
         }
     }
 
-    private void succeed(SessionCore ended) {
+    private void succeed(ResumableSession ended) {
         if (!ended.equals(first)) {
             // The first one may own the device, so it stays until the program closes it.
             ended.close();
         }
         for (long backoffNanos = BACKOFF_MIN_NANOS;; backoffNanos = Math.min(BACKOFF_MAX_NANOS, 2 * backoffNanos)) {
             try {
-                publish(connectAfter(ended));
+                publish(connectAfter(ended.current()).resumable());
                 return;
             } catch (RuntimeException e) {
                 // Clients that lost the same node must not return in step.
@@ -141,10 +154,10 @@ final class Succession {
     }
 
     private SessionCore connectAfter(SessionCore ended) {
-        SessionCore next = connect(address.get());
+        SessionCore next = new ResumableSession(this, this::connect).current();
         try {
-            if (next.node() != first.node()) {
-                throw new NodeUnavailableException(next.state().node() + " is node " + next.node() + " now, not node " + first.node());
+            if (next.node() != ended.node()) {
+                throw new NodeUnavailableException(next.state().node() + " is node " + next.node() + " now, not node " + ended.node());
             }
             if (next.epoch() == ended.epoch() && ended.state().isUnreachable()) {
                 Fence.endSession(device, next.state().node(), ended.hello(), options);
@@ -156,23 +169,33 @@ final class Succession {
         }
     }
 
-    private SessionCore connect(EndpointAddress node) {
+    /// Connects a further session of the series `session`, wherever the node is now.
+    SessionCore connect(ResumableSession session) {
+        EndpointAddress node = address.get();
         try {
-            return SessionCore.connect(this, device, false, node, options, ids.get());
+            return connect(session, node, false);
         } catch (NodeUnavailableException e) {
             if (node.device() == 0 || node.port() == 0) {
                 throw e;
             }
             // A restarted node has another device at the same port.
-            return connect(new EndpointAddress(node.provider(), node.host(), node.port(), 0));
+            return connect(session, new EndpointAddress(node.provider(), node.host(), node.port(), 0), false);
         }
     }
 
-    private void publish(SessionCore next) {
+    private SessionCore connect(ResumableSession session, EndpointAddress node, boolean ownsDevice) {
+        SessionCore core = SessionCore.connect(session, device, ownsDevice, node, options, ids.get());
+        if (mayIdle) {
+            core.state().holdings().allowIdleEnd();
+        }
+        return core;
+    }
+
+    private void publish(ResumableSession next) {
         lock.lock();
         try {
             if (!isClosed) {
-                LOG.log(System.Logger.Level.INFO, "{0}: reconnected with a new session", next.state().node());
+                LOG.log(System.Logger.Level.INFO, "{0}: reconnected with a new session", next.current().state().node());
                 latest = next;
                 lastFailure = null;
                 isConnecting = false;
@@ -191,7 +214,7 @@ final class Succession {
         lock.lock();
         try {
             if (lastFailure == null && !isClosed) {
-                LOG.log(System.Logger.Level.WARNING, "cannot reconnect to node {0}, and will keep trying: {1}", first.node(),
+                LOG.log(System.Logger.Level.WARNING, "cannot reconnect to node {0}, and will keep trying: {1}", first().node(),
                         failure.getMessage());
             }
             lastFailure = failure;

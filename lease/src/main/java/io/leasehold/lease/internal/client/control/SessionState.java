@@ -13,7 +13,7 @@ import io.leasehold.rdma.EndpointAddress;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/// Whether a session can still be used, and if not, why. It ends once, and the first cause stays.
+/// Whether a session can still be used, and if not, why. It ends once, and the first cause stays unless it is idleness.
 public final class SessionState {
     /// Why a session is of no more use.
     public enum End {
@@ -22,7 +22,9 @@ public final class SessionState {
         /// The node ended it, or is not the node that made it.
         ENDED,
         /// The node could not be reached in time.
-        UNREACHABLE
+        UNREACHABLE,
+        /// It held nothing and was unused, so another can take its place unnoticed.
+        IDLE
     }
 
     private record Ending(End why, String detail, @Nullable Throwable cause) {
@@ -30,6 +32,7 @@ public final class SessionState {
 
     private final EndpointAddress node;
     private final AtomicReference<@Nullable Ending> ending = new AtomicReference<>();
+    private final Holdings holdings = new Holdings(this);
 
     public SessionState(EndpointAddress node) {
         this.node = node;
@@ -49,6 +52,27 @@ public final class SessionState {
     /// @return whether it was open
     public boolean end(End why, String detail, @Nullable Throwable cause) {
         return ending.compareAndSet(null, new Ending(why, detail, cause));
+    }
+
+    public Holdings holdings() {
+        return holdings;
+    }
+
+    /// Whether the session has ended as [End#IDLE].
+    public boolean isIdle() {
+        Ending now = ending.get();
+        return now != null && now.why == End.IDLE;
+    }
+
+    /// Whether the session is open, or has only ended as [End#IDLE].
+    public boolean isOpenOrIdle() {
+        Ending now = ending.get();
+        return now == null || now.why == End.IDLE;
+    }
+
+    /// Gives an idle session the cause for which none will take its place. Any other session stays as it is.
+    public void endIdle(End why, String detail, @Nullable Throwable cause) {
+        ending.updateAndGet(now -> now != null && now.why == End.IDLE ? new Ending(why, detail, cause) : now);
     }
 
     /// Whether the session has ended because it could not reach the node.
@@ -76,6 +100,8 @@ public final class SessionState {
                     node + ": " + operation + ": the session has ended (" + now.detail + "); connect a new one", now.cause);
             case UNREACHABLE -> NodeUnavailableException.of(node + ": " + operation + ": the session gave the node up ("
                     + now.detail + "); connect a new one", now.cause);
+            case IDLE -> NodeUnavailableException.of(node + ": " + operation + " was not carried out, because the idle connection has"
+                    + " been closed; try again", null);
         };
     }
 

@@ -53,6 +53,11 @@ public final class BatchPool {
         free.push(scratch);
     }
 
+    /// Whether a batch is open, or its operations are still in flight.
+    public synchronized boolean isInUse() {
+        return free.size() < all.size();
+    }
+
     /// Has those end soon that were executed without a waiter and whose time is over.
     public void endOverdue(long beforeNanos) {
         List<BatchScratch> open;
