@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.IntFunction;
 
 /// Leases that a session asks a node for with one message: as many as are alike in all but their ranges.
 final class Acquisition {
@@ -44,11 +45,24 @@ final class Acquisition {
     ///
     /// @param allocation the id of the heap or named memory in which the node must find the ranges, if any
     static List<Lease> all(SessionNodes nodes, List<LeaseRequest> requests, boolean wholeChunk, OptionalLong allocation) {
+        List<SessionHold> holds = new ArrayList<>();
+        try {
+            return all(node -> {
+                holds.add(nodes.at(node).resumable().hold());
+                return holds.getLast().core();
+            }, requests, wholeChunk, allocation);
+        } finally {
+            holds.forEach(SessionHold::close);
+        }
+    }
+
+    private static List<Lease> all(IntFunction<SessionCore> held, List<LeaseRequest> requests, boolean wholeChunk,
+            OptionalLong allocation) {
         List<Acquisition> parts = new ArrayList<>();
         Map<SessionCore, List<ControlCall>> byNode = new LinkedHashMap<>();
         for (int from = 0; from < requests.size();) {
             int to = alikeUntil(requests, from);
-            Acquisition part = of(nodes.at(requests.get(from).address().node()), requests.subList(from, to), wholeChunk, allocation);
+            Acquisition part = of(held.apply(requests.get(from).address().node()), requests.subList(from, to), wholeChunk, allocation);
             parts.add(part);
             byNode.computeIfAbsent(part.core, _ -> new ArrayList<>()).add(part.call);
             from = to;

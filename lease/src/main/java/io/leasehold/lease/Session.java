@@ -31,7 +31,8 @@ import org.jspecify.annotations.Nullable;
 /// A client's identity and liveness at a memory node, or at those of a cluster: what it holds (leases, memory bound to it) lives as
 /// long as the session gives signs of life, which it does by itself.
 ///
-/// At a cluster it is connected to each node when that is first needed. What is at a node that dies or is started anew is lost to
+/// At a cluster it is connected to each node when that is needed, until it has been [idle][Cluster#setIdleTimeout] there.
+/// What is at a node that dies or is started anew is lost to
 /// the session for good, and fails with [NodeUnavailableException]; the rest goes on. Its [#successor] reaches the node's new run.
 /// Names are the cluster's, wherever it is that they lead; a session with one node alone finds what was named by such sessions.
 ///
@@ -98,7 +99,15 @@ public final class Session implements AutoCloseable {
 
     /// As [#connect(Cluster, SessionOptions)], with TLS: see [#connect(EndpointAddress, SessionOptions, Tls)].
     public static Session connect(Cluster cluster, SessionOptions options, Tls tls) {
-        ClusterNodes nodes = new ClusterNodes(cluster, RdmaDevice.open(options.device(), tls), options, RANDOM_IDS);
+        return connect(new ClusterNodes(cluster, RdmaDevice.open(options.device(), tls), true, options, RANDOM_IDS));
+    }
+
+    /// Connects to the nodes of a cluster through a device that the caller owns and that other sessions may share.
+    public static Session connect(RdmaDevice device, Cluster cluster, SessionOptions options) {
+        return connect(new ClusterNodes(cluster, device, false, options, RANDOM_IDS));
+    }
+
+    private static Session connect(ClusterNodes nodes) {
         try {
             nodes.connectAny();
             return new Session(nodes);
@@ -144,7 +153,7 @@ public final class Session implements AutoCloseable {
     ///
     /// @throws IllegalStateException if the session is of a cluster: see [#on]
     public boolean isOpen() {
-        return nodes.only("isOpen").state().isOpen();
+        return nodes.only("isOpen").resumable().isOpen();
     }
 
     /// Returns a session that works in place of this one: this one's connection while it is open, and afterwards a new one. All callers
@@ -159,11 +168,11 @@ public final class Session implements AutoCloseable {
         return new Session(nodes.successor(SystemClock.nanosOf(timeout)));
     }
 
-    /// Completes when the session has ended, for whatever reason.
+    /// Completes when the session has ended, for whatever reason. A cluster's session stays connected to the node from then on.
     ///
     /// @throws IllegalStateException if the session is of a cluster: see [#on]
     public CompletableFuture<Void> whenEnded() {
-        return nodes.only("whenEnded").whenEnded();
+        return nodes.only("whenEnded").resumable().kept().whenEnded();
     }
 
     /// Whether the node tracks [writers][HeapWriter], gives empty chunks back and allows [sweeps][HeapSweep]. A 0.1.0 node does not.
@@ -267,7 +276,7 @@ public final class Session implements AutoCloseable {
 
     /// As [#acquire(LeaseRequest)], without waiting. What depends on the future runs as for [Batch#executeAsync()].
     public CompletableFuture<Lease> acquireAsync(LeaseRequest request) {
-        return Acquisition.start(core(request), request);
+        return core(request).resumable().holding(core -> Acquisition.start(core, request));
     }
 
     /// Acquires all of `requests` with one doorbell a node, or none: if one fails, those that were granted are relinquished. Requests that
@@ -313,7 +322,7 @@ public final class Session implements AutoCloseable {
     /// @throws AccessDeniedException unless the node was started with [NodeOptions#allowingUnprotected()]
     /// @throws IllegalStateException if the session is of a cluster: see [#on]
     public Lease unprotected() {
-        SessionCore core = nodes.only("unprotected");
+        SessionCore core = nodes.only("unprotected").resumable().kept();
         Unprotected reply = core.call("unprotect", new Unprotect(), Unprotected.class);
         return new Lease(core, core.remote(0), core.dataBytes(), Set.of(AccessRight.values()), reply.key());
     }
@@ -337,7 +346,9 @@ public final class Session implements AutoCloseable {
     /// @throws IllegalStateException if the session is of a cluster: a batch is carried out in order, by one node; see [#on], and
     ///         [Batch#post()] for several at once
     public Batch batch() {
-        return nodes.only("batch").batch();
+        try (SessionHold hold = nodes.only("batch").resumable().hold()) {
+            return hold.core().batch();
+        }
     }
 
     /// Allocates zeroed memory that lives as long as this session; of a cluster, on the next node in turn that has room.

@@ -61,7 +61,7 @@ final class SessionCore {
     private static final long CLOSE_POLL_NANOS = 200_000;
     private static final long CLOSE_RETRY_NANOS = 20_000_000;
 
-    private final Succession succession;
+    private final ResumableSession resumable;
     private final UUID id;
     private final SessionOptions options;
     private final long timeoutNanos;
@@ -84,7 +84,7 @@ final class SessionCore {
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
     private final Recovery recovery;
     private final Reconnection reconnection;
-    private final SessionActivity activity = new SessionActivity();
+    private final SessionActivity activity;
     private final AtomicBoolean closing = new AtomicBoolean();
     // Threads that are ending it, and may be closing queue pairs.
     private final AtomicInteger ending = new AtomicInteger();
@@ -94,11 +94,13 @@ final class SessionCore {
     // Set while connecting, before anybody else sees the session.
     private Welcome welcome = new Welcome(0, 0, 0, 0, 0, 0, 0, 0, false, LeaseBacking.WINDOW, 0);
     private @Nullable Lease wordRow;
+    private long earlierRoundTrips;
     private final List<Future<?>> ticking = new ArrayList<>();
 
-    private SessionCore(Succession succession, RdmaDevice device, boolean ownsDevice, EndpointAddress node, SessionOptions options,
+    private SessionCore(ResumableSession resumable, RdmaDevice device, boolean ownsDevice, EndpointAddress node, SessionOptions options,
             UUID id) {
-        this.succession = succession;
+        this.resumable = resumable;
+        activity = resumable.activity();
         this.id = id;
         this.options = options;
         timeoutNanos = SystemClock.nanosOf(options.requestTimeout());
@@ -123,9 +125,9 @@ final class SessionCore {
     }
 
     /// Connects a session; `id` must be unique and hard to guess.
-    static SessionCore connect(Succession succession, RdmaDevice device, boolean ownsDevice, EndpointAddress node, SessionOptions options,
-            UUID id) {
-        SessionCore core = new SessionCore(succession, device, ownsDevice, node, options, id);
+    static SessionCore connect(ResumableSession resumable, RdmaDevice device, boolean ownsDevice, EndpointAddress node,
+            SessionOptions options, UUID id) {
+        SessionCore core = new SessionCore(resumable, device, ownsDevice, node, options, id);
         long start = SystemClock.NANOS.getAsLong();
         try {
             core.open(start + SystemClock.nanosOf(options.connectTimeout()));
@@ -228,7 +230,7 @@ final class SessionCore {
         if (!closing.compareAndSet(false, true)) {
             return;
         }
-        boolean reachable = state.end(End.CLOSED, "closed by its owner", null);
+        boolean reachable = state.end(End.CLOSED, "closed by its owner", null) || state.isIdle();
         ticking.forEach(timer -> timer.cancel(false));
         calls.close();
         leases.close(Loss.SESSION_CLOSED);
@@ -284,8 +286,15 @@ final class SessionCore {
         }
     }
 
-    /// Sends a request and waits for its answer of type `expected`.
+    /// Sends a request and waits for its answer of type `expected`. If this session was idle, the one in its place does that.
     <R extends Reply> R call(String operation, Request request, Class<R> expected) {
+        try (SessionHold hold = resumable.hold()) {
+            return hold.core().callHere(operation, request, expected);
+        }
+    }
+
+    /// As [#call], for a request that means something only in this very session.
+    <R extends Reply> R callHere(String operation, Request request, Class<R> expected) {
         state.requireOpen(operation);
         ControlCall call = ControlCall.within(timeoutNanos, operation, request, null);
         control.start(List.of(call));
@@ -306,7 +315,7 @@ final class SessionCore {
         try {
             for (int from = 0; from < leaving.size() && state.isOpen(); from += ControlCodec.LEASES_MAX) {
                 int to = Math.min(leaving.size(), from + ControlCodec.LEASES_MAX);
-                call("relinquish", new Relinquish(leaving.subList(from, to)), Done.class);
+                callHere("relinquish", new Relinquish(leaving.subList(from, to)), Done.class);
             }
         } catch (LeaseException | IllegalStateException e) {
             LOG.log(System.Logger.Level.DEBUG, state.node() + ": leases were not relinquished, they end at their deadlines", e);
@@ -405,7 +414,20 @@ final class SessionCore {
     }
 
     Succession succession() {
-        return succession;
+        return resumable.succession();
+    }
+
+    ResumableSession resumable() {
+        return resumable;
+    }
+
+    /// Takes the place of an idle session, before anybody else sees this one.
+    void continueFrom(SessionCore idle) {
+        earlierRoundTrips = idle.roundTrips();
+    }
+
+    boolean hasLeasesOrBatches() {
+        return leases.size() > 0 || batches.isInUse();
     }
 
     HeapNotices notices() {
@@ -426,7 +448,7 @@ final class SessionCore {
     }
 
     long roundTrips() {
-        return path.doorbells() + control.exchanges() + calls.started();
+        return earlierRoundTrips + path.doorbells() + control.exchanges() + calls.started();
     }
 
     /// The most leases that the node lets the session hold.

@@ -204,6 +204,9 @@ public final class ControlChannel {
 
     private void begin(List<ControlCall> calls) {
         exchanges.increment();
+        for (ControlCall call : calls) {
+            state.holdings().sending(call.request());
+        }
         if (!state.isOpen()) {
             calls.forEach(call -> call.end(state.exception(call.operation()), callbacks));
             return;
@@ -411,6 +414,7 @@ public final class ControlChannel {
             return; // The second answer to a request that was sent twice.
         }
         call.receivedNanos = call.exchangesClocks() ? clock.localNanos() : 0;
+        state.holdings().answered(call.request(), reply);
         if (reply instanceof Failed failed && failed.reason() == Reason.SESSION_ENDED) {
             // Before the caller wakes: a handle tells the end of its session from that of a lease by asking the session.
             onEnded.run();
