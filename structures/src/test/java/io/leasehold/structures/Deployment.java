@@ -50,6 +50,14 @@ final class Deployment implements AutoCloseable {
         return sessions.getLast();
     }
 
+    Cluster cluster() {
+        return cluster;
+    }
+
+    long sessionsBegun() {
+        return nodes.stream().mapToLong(node -> node.report().activity().sessionsBegun()).sum();
+    }
+
     /// One node over each link between processes, and a cluster.
     static Stream<Arguments> shapes() {
         return Stream.of(Arguments.of(1, Link.SHARED_MEMORY), Arguments.of(1, Link.TCP), Arguments.of(3, Link.TCP));

@@ -21,6 +21,7 @@ final class Attachment<E extends Engine<E>> {
     private final AtomicInteger state = new AtomicInteger();
     private final CountDownLatch closed = new CountDownLatch(1);
     private volatile boolean wasUsed;
+    private volatile boolean hasChores;
 
     Attachment(Memory memory, E engine) {
         this.memory = memory;
@@ -54,6 +55,14 @@ final class Attachment<E extends Engine<E>> {
         boolean before = wasUsed;
         wasUsed = false;
         return before;
+    }
+
+    void noteChores() {
+        hasChores = true;
+    }
+
+    boolean hasChores() {
+        return hasChores;
     }
 
     boolean isBusy() {

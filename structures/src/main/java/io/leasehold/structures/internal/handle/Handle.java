@@ -27,6 +27,8 @@ import org.jspecify.annotations.Nullable;
 public final class Handle<E extends Engine<E>> implements Calls<E> {
     private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
     private static final int IDLE_TICKS = 8;
+    /// Recurring chores keep an attachment for so long after the program's last operation.
+    private static final int CHORE_TICKS = 60;
     /// An attachment that may have leaked is retired at this age, so that the node learns of it. Flapping links then cause few sweeps.
     private static final int LEAKY_TICKS = 20;
     private static final Duration CLOSE_WAIT = Duration.ofSeconds(1);
@@ -75,7 +77,12 @@ public final class Handle<E extends Engine<E>> implements Calls<E> {
     /// @param name for messages
     /// @param opening reads or creates the structure's root
     public static <E extends Engine<E>> Handle<E> open(String name, Origin origin, Duration timeout, Function<Memory, E> opening) {
-        return new Handle<>(name, origin, timeout, opening);
+        try {
+            return new Handle<>(name, origin, timeout, opening);
+        } catch (RuntimeException e) {
+            origin.release();
+            throw e;
+        }
     }
 
     private Attachment<E> attach(Origin from, Function<Memory, E> engine) {
@@ -102,7 +109,8 @@ public final class Handle<E extends Engine<E>> implements Calls<E> {
     private void tickLater(Attachment<E> attachment, HeapMemory memory, int age, int idleTicks) {
         HandleTimer.after(TICK_NANOS, () -> {
             int idle = attachment.takeUse() ? 0 : idleTicks + 1;
-            if ((idle >= IDLE_TICKS && !attachment.isBusy()) || (age >= LEAKY_TICKS && !memory.isClean()) || memory.isOutdated()) {
+            boolean isIdle = idle >= (attachment.hasChores() ? CHORE_TICKS : IDLE_TICKS);
+            if ((isIdle && !attachment.isBusy()) || (age >= LEAKY_TICKS && !memory.isClean()) || memory.isOutdated()) {
                 attachment.retire();
             }
             if (attachment.enter()) {
@@ -214,6 +222,14 @@ public final class Handle<E extends Engine<E>> implements Calls<E> {
         return apply(enter(), step, (engine, function) -> function.apply(engine));
     }
 
+    /// As [#inBackground], for a chore that comes too often to pay for new leases each time. The attachment is still retired now and then,
+    /// so that the chore does not keep every node that it has ever visited.
+    public <T extends @Nullable Object> T recurring(Function<E, T> step) {
+        Attachment<E> attachment = enter();
+        attachment.noteChores();
+        return apply(attachment, step, (engine, function) -> function.apply(engine));
+    }
+
     /// Applies `step` once for a client, which waits and makes room itself if this fails.
     public <T extends @Nullable Object> T once(Function<E, T> step) {
         Attachment<E> attachment = enter();
@@ -244,6 +260,13 @@ public final class Handle<E extends Engine<E>> implements Calls<E> {
     /// Lets go of a structure that is gone. Later calls still fail with what has become of it.
     void abandon() {
         current.retire();
+        releaseOrigin();
+    }
+
+    private void releaseOrigin() {
+        if (origin != null) {
+            origin.release();
+        }
     }
 
     @Override
@@ -257,6 +280,7 @@ public final class Handle<E extends Engine<E>> implements Calls<E> {
         if (sweeps != null) {
             sweeps.close();
         }
+        releaseOrigin();
         current.retireAndClose();
         if (!current.isBusy()) {
             // The timer may be closing it, and the caller may close the session next.

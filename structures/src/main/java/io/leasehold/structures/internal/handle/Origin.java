@@ -2,6 +2,7 @@ package io.leasehold.structures.internal.handle;
 
 import io.leasehold.lease.RemoteHeap;
 import io.leasehold.lease.Session;
+import io.leasehold.lease.SessionHold;
 import io.leasehold.structures.Protection;
 import io.leasehold.structures.internal.memory.leased.HeapEvents;
 import io.leasehold.structures.internal.memory.leased.HeapMemory;
@@ -11,6 +12,8 @@ import io.leasehold.structures.internal.memory.leased.SpreadMemory;
 import io.leasehold.structures.internal.memory.leased.SystemSources;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
 
 /// Where a handle's memories come from: one structure, and the session through which the program opened it. Thread-safe.
 public final class Origin {
@@ -21,6 +24,8 @@ public final class Origin {
     private final boolean isDelegated;
     /// All memories number their leases together, so what one has cached tells the next which of its leases are old enough.
     private final AtomicLong grants = new AtomicLong();
+    /// The root's node asks for sweeps in its responses to heartbeats, so an idle handle stays connected to that one node.
+    private final AtomicReference<@Nullable SessionHold> atRoot = new AtomicReference<>();
 
     public Origin(Session session, RemoteHeap heap, Protection protection, LeaseTerms terms) {
         this(session, heap, protection, terms, false);
@@ -52,7 +57,9 @@ public final class Origin {
     ///
     /// @throws NodeUnavailableException if the root's node is being reconnected, or has restarted
     HeapMemory attach(HeapEvents events) {
-        HeapMemory memory = attach(protection, events);
+        Session now = session.successor(Duration.ZERO);
+        holdAtRoot(heap.in(now).keepConnected());
+        HeapMemory memory = attach(now, protection, events);
         if (isDelegated && memory instanceof LeasedMemory leased) {
             leased.limitReads(2 * StructureCalls.ENTRY_BYTES_MAX);
         }
@@ -61,11 +68,22 @@ public final class Origin {
 
     /// A sweep reads all of the structure, so leases on single blocks would only make it slow.
     HeapMemory attachForSweep() {
-        return attach(Protection.STRUCTURE, HeapEvents.IGNORED);
+        return attach(session.successor(Duration.ZERO), Protection.STRUCTURE, HeapEvents.IGNORED);
     }
 
-    private HeapMemory attach(Protection wanted, HeapEvents events) {
-        Session now = session.successor(Duration.ZERO);
+    /// Lets the session at the root's node go idle, until the next [#attach].
+    void release() {
+        holdAtRoot(null);
+    }
+
+    private void holdAtRoot(@Nullable SessionHold next) {
+        SessionHold last = atRoot.getAndSet(next);
+        if (last != null) {
+            last.close();
+        }
+    }
+
+    private HeapMemory attach(Session now, Protection wanted, HeapEvents events) {
         return now.isOfCluster() ? new SpreadMemory(now, heap.in(now), wanted, terms, grants, events)
                 : new LeasedMemory(now, heap.in(now), wanted, terms, SystemSources.NANOS, SystemSources.RANDOM, grants, events, null);
     }

@@ -73,17 +73,14 @@ final class Sweep<E extends Engine<E>> {
     }
 
     private boolean begin(HeapMemory memory, boolean isUrgent) {
-        heaps = memory.heaps();
-        for (RemoteHeap heap : heaps) {
-            try {
-                parts.add(heap.sweep(isUrgent));
-            } catch (LeaseConflictException e) {
-                if (parts.isEmpty()) {
-                    return false;
-                }
-                throw e;
-            }
+        try {
+            parts.add(memory.rootHeap().sweep(isUrgent));
+        } catch (LeaseConflictException _) {
+            return false;
         }
+        // The node asks all clients for the sweep. Only the one that has got the role connects to the other nodes.
+        heaps = memory.heaps();
+        heaps.stream().skip(1).forEach(heap -> parts.add(heap.sweep(isUrgent)));
         return true;
     }
 

@@ -11,6 +11,7 @@ import java.lang.System.Logger.Level;
 /// A handle that knows of entries that expire tries a round at every tick. Any other handle only checks the root, at growing
 /// intervals, for the due time that such handles leave there. A writer may have left without setting it, so some checks also sample
 /// one subtable: the first few, those that find the number of entries changed, and every [#CHECKS_PER_SAMPLE]th.
+/// Counting the entries of a cluster's map asks every node, so there a check counts only after a caller has done so.
 ///
 /// One thread at a time ticks; the other methods are thread-safe.
 public final class JanitorSchedule {
@@ -52,6 +53,7 @@ public final class JanitorSchedule {
     }
 
     private void check(MapEngine<?, ?> map) {
+        boolean counts = isCheckRequested || !map.context().memory().isSpread();
         isCheckRequested = false;
         ticksSinceCheck = 0;
         ticksPerCheck = Math.min(2 * ticksPerCheck, TICKS_PER_CHECK_MAX);
@@ -65,8 +67,8 @@ public final class JanitorSchedule {
             isAnnounced = true;
             return;
         }
-        long count = map.context().counters().count(map.context().budget("cleaning"));
-        boolean isNew = count != sampledCount || (count > 0 && ticksPerCheck < TICKS_PER_CHECK_MAX);
+        long count = counts ? map.context().counters().count(map.context().budget("cleaning")) : sampledCount;
+        boolean isNew = count != sampledCount || ((count > 0 || !counts) && ticksPerCheck < TICKS_PER_CHECK_MAX);
         if (isNew || ++checksSinceSample >= CHECKS_PER_SAMPLE) {
             cursor = janitor.sample(cursor);
             sampledCount = count;

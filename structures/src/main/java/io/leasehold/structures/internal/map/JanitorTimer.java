@@ -71,7 +71,8 @@ public final class JanitorTimer<K, V> implements AutoCloseable {
         };
         try {
             // Rounds come at every tick, and would pay for new leases each time if the handle counted as idle.
-            Boolean _ = schedule.needsRounds(context()) ? handle.call(false, work) : handle.inBackground(work);
+            Boolean _ = !schedule.needsRounds(context()) ? handle.inBackground(work)
+                    : context().memory().isSpread() ? handle.recurring(work) : handle.call(false, work);
         } catch (NoSuchNameException e) {
             gone = handle;
             isClosed |= handle.equals(calls);

@@ -10,6 +10,9 @@ import org.jspecify.annotations.Nullable;
 
 /// A [Memory] in the heaps of memory nodes, which is registered there as a writer from its first change until it is closed.
 public sealed interface HeapMemory extends Memory permits LeasedMemory, SpreadMemory {
+    /// The heap with the structure's root.
+    RemoteHeap rootHeap();
+
     /// The heaps of the structure, the one with its root first. It may ask the nodes.
     List<RemoteHeap> heaps();
 

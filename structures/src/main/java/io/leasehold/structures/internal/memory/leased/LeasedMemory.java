@@ -210,6 +210,11 @@ public final class LeasedMemory implements HeapMemory {
     }
 
     @Override
+    public RemoteHeap rootHeap() {
+        return heap;
+    }
+
+    @Override
     public List<RemoteHeap> heaps() {
         return List.of(heap);
     }

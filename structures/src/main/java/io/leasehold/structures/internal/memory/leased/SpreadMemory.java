@@ -234,6 +234,11 @@ public final class SpreadMemory implements HeapMemory {
     }
 
     @Override
+    public RemoteHeap rootHeap() {
+        return heap;
+    }
+
+    @Override
     public List<RemoteHeap> heaps() {
         return Arrays.stream(roots()).mapToObj(root -> part(Memory.node(root)).heaps().getFirst()).toList();
     }
