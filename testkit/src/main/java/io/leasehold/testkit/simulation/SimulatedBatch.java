@@ -1,5 +1,7 @@
 package io.leasehold.testkit.simulation;
 
+import static io.leasehold.testkit.simulation.CountedRegion.unwrap;
+
 import io.leasehold.rdma.MemoryRegion;
 import io.leasehold.rdma.MemoryWindow;
 import io.leasehold.rdma.PostStatus;
@@ -33,13 +35,13 @@ final class SimulatedBatch implements SendBatch {
 
     @Override
     public SendBatch read(long id, MemoryRegion local, long offset, int lengthBytes, long remoteAddress, int remoteKey) {
-        delegate.read(id, local, offset, lengthBytes, remoteAddress, remoteKey);
+        delegate.read(id, unwrap(local), offset, lengthBytes, remoteAddress, remoteKey);
         return add("READ", remoteAddress, lengthBytes);
     }
 
     @Override
     public SendBatch write(long id, MemoryRegion local, long offset, int lengthBytes, long remoteAddress, int remoteKey) {
-        delegate.write(id, local, offset, lengthBytes, remoteAddress, remoteKey);
+        delegate.write(id, unwrap(local), offset, lengthBytes, remoteAddress, remoteKey);
         return add("WRITE", remoteAddress, lengthBytes);
     }
 
@@ -52,26 +54,26 @@ final class SimulatedBatch implements SendBatch {
     @Override
     public SendBatch writeWithImmediate(long id, MemoryRegion local, long offset, int lengthBytes, long remoteAddress,
             int remoteKey, int immediate) {
-        delegate.writeWithImmediate(id, local, offset, lengthBytes, remoteAddress, remoteKey, immediate);
+        delegate.writeWithImmediate(id, unwrap(local), offset, lengthBytes, remoteAddress, remoteKey, immediate);
         return add("WRITE_WITH_IMM", remoteAddress, lengthBytes);
     }
 
     @Override
     public SendBatch compareAndSwap(long id, MemoryRegion local, long offset, long remoteAddress, int remoteKey, long expected,
             long desired) {
-        delegate.compareAndSwap(id, local, offset, remoteAddress, remoteKey, expected, desired);
+        delegate.compareAndSwap(id, unwrap(local), offset, remoteAddress, remoteKey, expected, desired);
         return add("CAS " + Long.toHexString(expected) + "→" + Long.toHexString(desired), remoteAddress, Long.BYTES);
     }
 
     @Override
     public SendBatch fetchAndAdd(long id, MemoryRegion local, long offset, long remoteAddress, int remoteKey, long addend) {
-        delegate.fetchAndAdd(id, local, offset, remoteAddress, remoteKey, addend);
+        delegate.fetchAndAdd(id, unwrap(local), offset, remoteAddress, remoteKey, addend);
         return add("FAA +" + addend, remoteAddress, Long.BYTES);
     }
 
     @Override
     public SendBatch send(long id, MemoryRegion local, long offset, int lengthBytes) {
-        delegate.send(id, local, offset, lengthBytes);
+        delegate.send(id, unwrap(local), offset, lengthBytes);
         return add("SEND", 0, lengthBytes);
     }
 
@@ -83,14 +85,14 @@ final class SimulatedBatch implements SendBatch {
 
     @Override
     public SendBatch sendWithInvalidate(long id, MemoryRegion local, long offset, int lengthBytes, int peerKey) {
-        delegate.sendWithInvalidate(id, local, offset, lengthBytes, peerKey);
+        delegate.sendWithInvalidate(id, unwrap(local), offset, lengthBytes, peerKey);
         return add("SEND_WITH_INV", 0, lengthBytes);
     }
 
     @Override
     public SendBatch bindMemoryWindow(long id, MemoryWindow window, int newKey, MemoryRegion region, long address, long lengthBytes,
             int access) {
-        delegate.bindMemoryWindow(id, window, newKey, region, address, lengthBytes, access);
+        delegate.bindMemoryWindow(id, window, newKey, unwrap(region), address, lengthBytes, access);
         return add("BIND_MW", address, lengthBytes);
     }
 
@@ -134,6 +136,7 @@ final class SimulatedBatch implements SendBatch {
         List<Verb> posted = verbs;
         verbs = new ArrayList<>();
         queuePair.simulation().yieldBeforeStep();
+        queuePair.owner().countDoorbell();
         queuePair.simulation().note(queuePair.owner(), posted);
         return queuePair.inFabric(delegate::post);
     }

@@ -34,6 +34,7 @@ public final class SimulatedDevice extends ForwardingDevice {
     private final Simulation simulation;
     private final SimulatedProcess owner;
     private final List<QueuePair> queuePairs = new ArrayList<>();
+    private long registeredBytes;
 
     private SimulatedDevice(Simulation simulation, SimulatedProcess owner, RdmaDevice delegate) {
         super(delegate);
@@ -54,6 +55,11 @@ public final class SimulatedDevice extends ForwardingDevice {
     /// The process whose device it is.
     public SimulatedProcess owner() {
         return owner;
+    }
+
+    /// The length of all its regions: the memory that a real device would lock.
+    public long registeredBytes() {
+        return registeredBytes;
     }
 
     /// Breaks all its connections, as when a cable is pulled or its process has died: peers find out.
@@ -95,7 +101,9 @@ public final class SimulatedDevice extends ForwardingDevice {
     private record Domain(SimulatedDevice device, ProtectionDomain delegate) implements ProtectionDomain {
         @Override
         public MemoryRegion register(MemorySegment memory, Set<AccessFlag> access) {
-            return delegate.register(memory, access);
+            MemoryRegion region = delegate.register(memory, access);
+            device.registeredBytes += memory.byteSize();
+            return new CountedRegion(region, () -> device.registeredBytes -= memory.byteSize());
         }
 
         @Override

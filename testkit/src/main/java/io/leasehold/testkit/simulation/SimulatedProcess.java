@@ -20,6 +20,8 @@ public final class SimulatedProcess {
     private final List<Scheduled> held = new ArrayList<>();
     private boolean stopped;
     private boolean dead;
+    private long doorbells;
+    private int threads;
 
     SimulatedProcess(Simulation simulation, String name, long offsetNanos, double drift) {
         this.simulation = simulation;
@@ -63,6 +65,24 @@ public final class SimulatedProcess {
     /// Whether it was killed.
     public boolean isDead() {
         return dead;
+    }
+
+    /// How often it has posted work requests to a [SimulatedDevice].
+    public long doorbells() {
+        return doorbells;
+    }
+
+    void countDoorbell() {
+        doorbells++;
+    }
+
+    /// Its threads that have started and not ended, platform and virtual ones alike.
+    public int threads() {
+        return threads;
+    }
+
+    void countThreads(int change) {
+        threads += change;
     }
 
     boolean runs() {

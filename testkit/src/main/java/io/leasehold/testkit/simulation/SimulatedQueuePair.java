@@ -54,7 +54,7 @@ final class SimulatedQueuePair extends ForwardingQueuePair {
 
     @Override
     public PostStatus postReceive(long id, MemoryRegion region, long offset, int lengthBytes) {
-        return inFabric(() -> delegate().postReceive(id, region, offset, lengthBytes));
+        return inFabric(() -> delegate().postReceive(id, CountedRegion.unwrap(region), offset, lengthBytes));
     }
 
     @Override

@@ -48,6 +48,7 @@ public final class Simulation implements Redirected.World {
     private final SimulatedProcess harness;
     /// What devices do by themselves: it goes on whoever stops.
     private final SimulatedProcess fabric;
+    private final long stepsMax;
     private final Trace trace = new Trace();
     private long nowNanos = START_NANOS;
     private long numbers;
@@ -59,6 +60,12 @@ public final class Simulation implements Redirected.World {
 
     /// A simulation whose every decision follows from `seed`.
     public Simulation(long seed) {
+        this(seed, STEPS_MAX);
+    }
+
+    /// As [#Simulation(long)], for a large run, which counts as hanging only after `stepsMax` steps.
+    public Simulation(long seed, long stepsMax) {
+        this.stepsMax = stepsMax;
         order = new SplittableRandom(seed);
         harness = process("harness", 0, 0);
         fabric = process("fabric", 0, 0);
@@ -88,7 +95,7 @@ public final class Simulation implements Redirected.World {
                 ended[0] = true;
             });
             while (failure == null && step()) {
-                if (steps > STEPS_MAX || nowNanos - START_NANOS > HANG_NANOS) {
+                if (steps > stepsMax || nowNanos - START_NANOS > HANG_NANOS) {
                     throw new AssertionError("does not end: " + steps + " steps, " + elapsedMillis() + " ms\n" + stacks());
                 }
             }
@@ -151,6 +158,7 @@ public final class Simulation implements Redirected.World {
         }
         if (!thread.thread.isAlive()) {
             threads.remove(thread.continuation);
+            thread.process.countThreads(-1);
         }
         return true;
     }
@@ -323,7 +331,9 @@ public final class Simulation implements Redirected.World {
             Scheduled next = threads.computeIfAbsent(continuation, one -> {
                 Thread thread = VirtualThreads.of(one);
                 VirtualThreads.seed(thread, threadSeeds.nextLong());
-                return new Scheduled(thread, numbers++, processOf(thread), one);
+                SimulatedProcess process = processOf(thread);
+                process.countThreads(1);
+                return new Scheduled(thread, numbers++, process, one);
             });
             next.isDue = true;
             if (next == current && ++next.yields > 1) {

@@ -24,6 +24,11 @@ public final class SimulationJvm {
     ///
     /// @param directory where its agent is written; nobody needs it when the JVM has ended
     public static ProcessBuilder of(Path directory, Class<?> main, List<String> arguments) throws IOException {
+        return of(directory, main, arguments, List.of());
+    }
+
+    /// As [#of(Path, Class, List)], with `options` for `java` that override the usual ones.
+    public static ProcessBuilder of(Path directory, Class<?> main, List<String> arguments, List<String> options) throws IOException {
         Path agent = writeAgent(directory);
         return Jvm.of(main).shortLived().options("-javaagent:" + agent, "--add-opens=java.base/java.lang=ALL-UNNAMED",
                 "--add-opens=java.base/java.util.concurrent=ALL-UNNAMED",
@@ -31,7 +36,7 @@ public final class SimulationJvm {
                 "-Djdk.trackAllThreads=false",
                 // The order in which sets of objects without a hash code are gone through must not depend on what was before.
                 "-XX:+UnlockExperimentalVMOptions", "-XX:hashCode=2",
-                "-Xmx1g", "-Xlog:cds=off", "-Xlog:cds+dynamic=off").arguments(arguments).builder().inheritIO();
+                "-Xmx1g", "-Xlog:cds=off", "-Xlog:cds+dynamic=off").options(options).arguments(arguments).builder().inheritIO();
     }
 
     /// The agent is a manifest and the class that the JDK's own classes call; the rest is on the class path.

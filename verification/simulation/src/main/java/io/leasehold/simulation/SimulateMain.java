@@ -13,11 +13,15 @@ import org.jspecify.annotations.Nullable;
 /// `bin/leasehold simulate`: plays scenarios from many seeds, and shows the first failure with what led to it.
 public final class SimulateMain {
     private static final long SEEDS = 1_000;
+    private static final int CLIENTS = 4;
     private static final long PROGRESS_NANOS = 1_000_000_000;
+    private static final List<String> SCENARIO_OPTIONS = List.of("--scenario", "--seeds", "--from", "--plant", "--faults", "--twice");
 
     private final List<Scenario> scenarios = new ArrayList<>(List.of(Scenario.values()));
     private long first;
     private long seeds = SEEDS;
+    private int nodes;
+    private int clients = CLIENTS;
     private boolean faults;
     private boolean twice;
     private @Nullable Fault planted;
@@ -37,13 +41,14 @@ public final class SimulateMain {
             System.err.println("leasehold simulate: " + e.getMessage() + "; see --help");
             System.exit(2);
         }
-        System.exit(Rewriter.isPresent() ? simulate.run() : inSimulationJvm(arguments));
+        System.exit(Rewriter.isPresent() ? simulate.run() : simulate.inSimulationJvm(arguments));
     }
 
-    private static int inSimulationJvm(String[] arguments) throws IOException, InterruptedException {
+    private int inSimulationJvm(String[] arguments) throws IOException, InterruptedException {
         Path directory = Files.createTempDirectory("leasehold-simulation");
         try {
-            return SimulationJvm.of(directory, SimulateMain.class, List.of(arguments)).start().waitFor();
+            List<String> options = nodes > 0 ? ScaleRun.jvmOptions(nodes * clients) : List.of();
+            return SimulationJvm.of(directory, SimulateMain.class, List.of(arguments), options).start().waitFor();
         } finally {
             Files.deleteIfExists(directory.resolve(SimulationJvm.AGENT));
             Files.delete(directory);
@@ -59,7 +64,7 @@ public final class SimulateMain {
                 }
                 case "--faults" -> faults = true;
                 case "--twice" -> twice = true;
-                case "--scenario", "--seed", "--seeds", "--from", "--plant" -> {
+                case "--scenario", "--seed", "--seeds", "--from", "--plant", "--nodes", "--clients" -> {
                     if (++i == arguments.length) {
                         throw new IllegalArgumentException(option + " needs a value");
                     }
@@ -68,6 +73,11 @@ public final class SimulateMain {
                 default -> throw new IllegalArgumentException("unknown option " + option);
             }
         }
+        List<String> given = List.of(arguments);
+        if (nodes == 0 ? given.contains("--clients") : given.stream().anyMatch(SCENARIO_OPTIONS::contains)) {
+            throw new IllegalArgumentException("--clients needs --nodes, which takes no other option than that and --seed");
+        }
+        within("--nodes times --clients", (long) nodes * clients, 0, ScaleRun.SESSIONS_MAX);
         return true;
     }
 
@@ -87,12 +97,22 @@ public final class SimulateMain {
         } catch (NumberFormatException e) {
             throw new IllegalArgumentException(option + " needs a number, not '" + value + "'", e);
         }
-        if (option.equals("--seeds")) {
-            seeds = number;
-        } else {
-            first = number;
-            seeds = option.equals("--seed") ? 1 : seeds;
+        switch (option) {
+            case "--seeds" -> seeds = number;
+            case "--nodes" -> nodes = within(option, number, ScaleRun.NODES_MIN, ScaleRun.NODES_MAX);
+            case "--clients" -> clients = within(option, number, 1, ScaleRun.CLIENTS_MAX);
+            default -> {
+                first = number;
+                seeds = option.equals("--seed") ? 1 : seeds;
+            }
         }
+    }
+
+    private static int within(String option, long number, int least, int most) {
+        if (number < least || number > most) {
+            throw new IllegalArgumentException(option + " " + number + " is outside " + least + " to " + most);
+        }
+        return (int) number;
     }
 
     private static void usage() {
@@ -108,6 +128,8 @@ public final class SimulateMain {
                   --twice           each seed twice, and fails if it does not go the same way
                   --plant FAULT     with something wrong in the library, as --faults calls it
                   --faults          plants faults into the library, one after the other, and tells after how many seeds each is found
+                  --nodes N         plays no scenario, but counts what a cluster of 4 to 1023 nodes costs; --seed applies
+                  --clients N       how many clients that cluster has (4); nodes times clients is at most 4096
 
                 Scenarios:""");
         for (Scenario scenario : Scenario.values()) {
@@ -117,6 +139,10 @@ public final class SimulateMain {
 
     private int run() {
         TracedLog.install();
+        if (nodes > 0) {
+            ScaleRun.run(nodes, clients, first, System.out);
+            return 0;
+        }
         if (faults) {
             return findFaults();
         }

@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -41,6 +42,36 @@ final class SimulationTest {
     @Test
     void aSeedGoesTheSameWayTwice() throws Exception {
         assertThat(simulate(0, "--twice", "--seeds", Integer.toString(REPEATED_SEEDS))).contains(REPEATED_SEEDS + " seeds passed");
+    }
+
+    @Test
+    void idleClientsCostALargeClusterOneSessionForEachOpenMap() throws Exception {
+        assertIdleCosts(20, simulate(0, "--nodes", "20", "--clients", "2"));
+    }
+
+    @Test
+    @Tag("long")
+    void aHundredNodesCostIdleClientsNoMoreThanTwenty_andASeedRepeatsTheCounts() throws Exception {
+        String counts = simulate(0, "--nodes", "100", "--clients", "2", "--seed", "7");
+
+        assertIdleCosts(100, counts);
+        assertThat(simulate(0, "--nodes", "100", "--clients", "2", "--seed", "7")).isEqualTo(counts);
+    }
+
+    private static void assertIdleCosts(int nodes, String output) {
+        assertThat(counts(output, "sessions, all nodes")).containsExactly(2L * nodes, 2L);
+        assertThat(counts(output, "queue pairs, all clients")).containsExactly(8L * nodes, 8L);
+        assertThat(counts(output, "sessions begun meanwhile")).containsExactly(0L, 0L);
+        assertThat(counts(output, "nodes with a part of the map").getFirst()).isGreaterThan(3);
+        assertThat(counts(output, "heartbeats and other doorbells/s, all clients").getLast()).isBetween(8L, 9L);
+        assertThat(counts(output, "registry requests/s, all clients").getLast()).isEqualTo(20);
+        assertThat(counts(output, "registry bytes/s, all clients").getLast()).isBetween(1_000L, 2_000L);
+    }
+
+    /// The counts on the lines with this label: while the clients hold memory on every node, and while they hold none.
+    private static List<Long> counts(String output, String label) {
+        return output.lines().map(String::strip).filter(line -> line.startsWith(label))
+                .map(line -> Long.valueOf(line.substring(label.length()).strip().replace(",", ""))).toList();
     }
 
     @Test
