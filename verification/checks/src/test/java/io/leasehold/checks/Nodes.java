@@ -25,13 +25,16 @@ final class Nodes implements AutoCloseable {
     }
 
     /// Starts one node for each of `versions`, numbered from 0, and waits until all of them listen.
-    static Nodes start(List<Version> versions) throws IOException {
+    ///
+    /// @param options further ones for each node
+    static Nodes start(List<Version> versions, String... options) throws IOException {
         Nodes nodes = new Nodes();
         try {
             for (Version version : versions) {
                 String classPath = version == Version.RELEASED ? Project.withLibraries(Release.jar()) : Project.CLASS_PATH;
-                nodes.processes.add(Child.start(classPath, "io.leasehold.lease.NodeMain", "--memory", "192m",
-                        "--node", nodes.processes.size(), "--until-stdin-closes"));
+                List<Object> arguments = new ArrayList<>(List.of(options));
+                arguments.addAll(List.of("--memory", "192m", "--node", nodes.processes.size(), "--until-stdin-closes"));
+                nodes.processes.add(Child.start(classPath, "io.leasehold.lease.NodeMain", arguments.toArray()));
             }
             for (Child process : nodes.processes) {
                 String line = new BufferedReader(new InputStreamReader(process.output(), UTF_8)).readLine();
