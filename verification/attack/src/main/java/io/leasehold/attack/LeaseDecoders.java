@@ -7,6 +7,8 @@ import io.leasehold.lease.ClusterConf;
 import io.leasehold.lease.LeaseMode;
 import io.leasehold.lease.NameEntry;
 import io.leasehold.lease.internal.membership.Registration;
+import io.leasehold.lease.internal.membership.Summary;
+import io.leasehold.lease.internal.membership.SummaryHeader;
 import io.leasehold.lease.internal.protocol.AwaitChange;
 import io.leasehold.lease.internal.protocol.CallCodec;
 import io.leasehold.lease.internal.protocol.CallFrame;
@@ -56,6 +58,9 @@ public final class LeaseDecoders {
                         List.of(new ConnectionHello(ConnectionHello.Role.DATA, 3, id).encode())),
                 new Decoder("cluster.conf", bytes -> RendezvousDecoders.file(bytes, file -> ClusterConf.read(file).memoryNodes()),
                         List.of(RendezvousDecoders.text("# host port role\n10.0.0.1 7471 memory verbs\n10.0.0.9 0 client\n"))),
+                new Decoder("summary", LeaseDecoders::summary,
+                        List.of(new Summary(List.of(new Summary.Node(3, 17, false), new Summary.Node(4, -2, true))).encode())),
+                new Decoder("summary header", LeaseDecoders::summaryHeader, List.of(new SummaryHeader(17, 4, -2, 0).encode())),
                 new Decoder("registration", LeaseDecoders::registration, List.of(new Registration(3,
                         new EndpointAddress("soft", "10.0.0.1", 7471, 9), 17, 1 << 20, Duration.ofMillis(500), 4).encode())));
     }
@@ -135,6 +140,16 @@ public final class LeaseDecoders {
             // Refused.
             return;
         }
+    }
+
+    private static void summary(byte[] bytes) {
+        Summary found = Summary.decode(bytes);
+        promise(found == null || found.equals(Summary.decode(found.encode())), "a summary comes back as it was: " + found);
+    }
+
+    private static void summaryHeader(byte[] bytes) {
+        SummaryHeader found = SummaryHeader.decode(bytes);
+        promise(found == null || found.equals(SummaryHeader.decode(found.encode())), "a header comes back as it was: " + found);
     }
 
     private static void registration(byte[] bytes) {
