@@ -19,14 +19,12 @@ module io.leasehold.examples {
     exports io.leasehold.examples.lua;
     exports io.leasehold.examples.memtest;
     exports io.leasehold.examples.payroll;
-
-    opens io.leasehold.examples.payroll to info.picocli;
-
-    opens io.leasehold.examples.s3 to info.picocli;
-    opens io.leasehold.examples.s3.store to io.leasehold.structures;
     exports io.leasehold.examples.votes;
 
-    provides io.leasehold.structures.ObjectType with io.leasehold.examples.graph.Adjacency, io.leasehold.examples.votes.Ranking;
-
     opens io.leasehold.examples.lua to info.picocli;
+    opens io.leasehold.examples.payroll to info.picocli;
+    opens io.leasehold.examples.s3 to info.picocli;
+    opens io.leasehold.examples.s3.store to io.leasehold.structures;
+
+    provides io.leasehold.structures.ObjectType with io.leasehold.examples.graph.Adjacency, io.leasehold.examples.votes.Ranking;
 }

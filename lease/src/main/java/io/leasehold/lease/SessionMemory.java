@@ -37,8 +37,9 @@ final class SessionMemory {
         LeaseException failure = null;
         RuntimeException noPool = null;
         for (int node : nodes.order(placement)) {
-            try {
-                return allocation.apply(nodes.at(node).memory());
+            // The session that allocates must be the one that notes the block.
+            try (SessionHold hold = nodes.at(node).resumable().hold()) {
+                return allocation.apply(hold.core().memory());
             } catch (CapacityException | NodeUnavailableException e) {
                 // What kept the first one from it is what the caller should know.
                 failure = failure == null ? e : failure;

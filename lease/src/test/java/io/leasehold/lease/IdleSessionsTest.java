@@ -131,6 +131,15 @@ final class IdleSessionsTest {
         return Stream.of(Named.of("session memory", session -> {
             RemoteAddress address = session.allocate(64, Placement.on(1));
             return () -> session.free(address);
+        }), Named.of("resized memory that came with a lease", session -> {
+            Lease lease = session.allocateLeased(LeasedAllocation.of(64, TERM).withPlacement(Placement.on(1)));
+            lease.close();
+            RemoteAddress address = session.resize(lease.address(), 128);
+            return () -> session.free(address);
+        }), Named.of("an upgrade", session -> {
+            try (Lease base = session.acquireRead(session.openOrCreate("word", 64, Placement.on(1)), TERM)) {
+                return base.upgrade(TERM)::close;
+            }
         }), Named.of("a lease", session -> {
             Lease lease = session.acquireWrite(session.openOrCreate("word", 64, Placement.on(1)), TERM);
             return () -> {

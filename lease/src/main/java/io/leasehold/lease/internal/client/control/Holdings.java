@@ -7,6 +7,8 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Activate;
 import io.leasehold.lease.internal.protocol.ControlMessage.AddWriter;
 import io.leasehold.lease.internal.protocol.ControlMessage.Allocate;
 import io.leasehold.lease.internal.protocol.ControlMessage.AllocateAs;
+import io.leasehold.lease.internal.protocol.ControlMessage.AllocateLeased;
+import io.leasehold.lease.internal.protocol.ControlMessage.AllocatePooled;
 import io.leasehold.lease.internal.protocol.ControlMessage.Allocated;
 import io.leasehold.lease.internal.protocol.ControlMessage.Beat;
 import io.leasehold.lease.internal.protocol.ControlMessage.BeginSweep;
@@ -17,6 +19,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Done;
 import io.leasehold.lease.internal.protocol.ControlMessage.EndSweep;
 import io.leasehold.lease.internal.protocol.ControlMessage.Free;
 import io.leasehold.lease.internal.protocol.ControlMessage.FreeNamed;
+import io.leasehold.lease.internal.protocol.ControlMessage.Granted;
 import io.leasehold.lease.internal.protocol.ControlMessage.Identify;
 import io.leasehold.lease.internal.protocol.ControlMessage.ListNames;
 import io.leasehold.lease.internal.protocol.ControlMessage.MarkLive;
@@ -33,6 +36,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Reply;
 import io.leasehold.lease.internal.protocol.ControlMessage.Report;
 import io.leasehold.lease.internal.protocol.ControlMessage.Request;
 import io.leasehold.lease.internal.protocol.ControlMessage.RetireAs;
+import io.leasehold.lease.internal.protocol.ControlMessage.Upgrade;
 import java.util.function.BooleanSupplier;
 
 /// Decides when a session holds nothing at its node and has been unused for long enough to end as idle. Thread-safe.
@@ -102,6 +106,7 @@ public final class Holdings {
     private static boolean isAccountedFor(Request request) {
         return switch (request) {
             case Acquire _, AcquireAll _, AcquireIn _, Relinquish _, Activate _, MoreKeys _, Allocate _, Free _ -> true;
+            case AllocatePooled _, AllocateLeased _, Upgrade _ -> true;
             case OpenNamed _, Identify _, FreeNamed _, RenameNamed _, ReplaceNamed _, ListNames _, Report _ -> true;
             case OpenHeap _, DestroyHeap _, DestroyHeapById _, AddWriter _, RemoveWriter _, AllocateAs _, RetireAs _ -> true;
             case CountUnregistered _, BeginSweep _, RecallWriters _, MarkLive _, EndSweep _ -> true;
@@ -111,8 +116,12 @@ public final class Holdings {
 
     /// Counts session memory, before the caller learns of the response.
     void answered(Request request, Reply reply) {
-        int change = request instanceof Allocate && reply instanceof Allocated ? 1
-                : request instanceof Free && reply instanceof Done ? -1 : 0;
+        int change = switch (request) {
+            case Allocate _, AllocatePooled _ when reply instanceof Allocated -> 1;
+            case AllocateLeased _ when reply instanceof Granted -> 1;
+            case Free _ when reply instanceof Done -> -1;
+            default -> 0;
+        };
         if (change != 0 && !isKept) {
             synchronized (this) {
                 allocations += change;
