@@ -52,7 +52,8 @@ final class BucketOperations {
         Listing listing = Listing.of(request, request.parameter("marker"), "max-keys");
         Page<Head> page = store.list(request.name().bucket(), listing.query());
         XmlWriter xml = XmlWriter.of("ListBucketResult").key("Marker", request.parameter("marker"), listing.urlEncoded());
-        if (page.nextAfter() instanceof String next) {
+        String next = page.nextAfter();
+        if (next != null) {
             xml.key("NextMarker", next, listing.urlEncoded());
         }
         return finish(xml, request, listing, page, true);
@@ -73,7 +74,8 @@ final class BucketOperations {
         if (!request.parameter("start-after").isEmpty()) {
             xml.key("StartAfter", request.parameter("start-after"), listing.urlEncoded());
         }
-        if (page.nextAfter() instanceof String next) {
+        String next = page.nextAfter();
+        if (next != null) {
             xml.text("NextContinuationToken", Base64.getUrlEncoder().withoutPadding().encodeToString(next.getBytes(UTF_8)));
         }
         return finish(xml, request, listing, page, request.parameter("fetch-owner").equalsIgnoreCase("true"));

@@ -50,6 +50,7 @@ public final class S3 implements Callable<Integer> {
     @Option(names = "--until-stdin-closes", description = "Ends when the standard input does.")
     private boolean untilStdinCloses;
     @Option(names = "--help", usageHelp = true, description = "Shows this text.")
+    @SuppressWarnings("UnusedVariable") // picocli reads it.
     private boolean help;
 
     private final Map<String, String> environment;

@@ -79,7 +79,7 @@ final class S3Server implements AutoCloseable {
     @Override
     public void close() {
         closed.countDown();
-        Uninterruptibles.tryAcquireUninterruptibly(admissions, REQUESTS_MAX, SHUTDOWN_TIMEOUT);
+        boolean _ = Uninterruptibles.tryAcquireUninterruptibly(admissions, REQUESTS_MAX, SHUTDOWN_TIMEOUT);
         http.stop(0);
     }
 

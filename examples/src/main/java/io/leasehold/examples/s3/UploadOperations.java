@@ -92,7 +92,8 @@ final class UploadOperations {
         XmlWriter xml = XmlWriter.of("ListMultipartUploadsResult").text("Bucket", request.name().bucket())
                 .key("KeyMarker", listing.query().after(), listing.urlEncoded())
                 .text("UploadIdMarker", request.parameter("upload-id-marker")).text("MaxUploads", listing.query().limit());
-        if (page.nextAfter() instanceof String next) {
+        String next = page.nextAfter();
+        if (next != null) {
             boolean endsWithUpload = !page.entries().isEmpty() && page.entries().getLast().key().equals(next);
             xml.key("NextKeyMarker", next, listing.urlEncoded())
                     .text("NextUploadIdMarker", endsWithUpload ? page.entries().getLast().id() : "");

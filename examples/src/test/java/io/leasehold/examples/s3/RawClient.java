@@ -31,6 +31,7 @@ record RawClient(int port) {
     static final String ACCESS_KEY = "LEASEHOLDTESTKEY";
     static final String SECRET_KEY = "made/up+secret";
 
+    @SuppressWarnings("ArrayRecordComponent") // Replies are never compared.
     record Reply(int status, Map<String, String> headers, byte[] body) {
         static Reply read(InputStream in) throws IOException {
             StringBuilder head = new StringBuilder();

@@ -21,7 +21,8 @@ final class HeadCursor implements Page.Cursor<Head> {
             position = from;
         }
         while (true) {
-            if (place == null || (place.high() instanceof String high && KeyOrder.compare(position, high) >= 0)) {
+            String end = place == null ? null : place.high();
+            if (place == null || (end != null && KeyOrder.compare(position, end) >= 0)) {
                 place = index.locate(bucket, position);
             }
             Head head = place.leaf().ceiling(position);

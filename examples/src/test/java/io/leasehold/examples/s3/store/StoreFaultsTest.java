@@ -68,7 +68,9 @@ final class StoreFaultsTest {
             switch (fault) {
                 case DEATH -> throw new IllegalStateException("the server is dead");
                 case REFUSAL -> throw NodeUnavailableException.of("injected", null);
-                case LOST_RESPONSE -> operation.get();
+                case LOST_RESPONSE -> {
+                    Object _ = operation.get();
+                }
                 case LATE_EFFECT -> late.add(operation);
                 case PAUSE -> {
                     world.reclaimAfter(World.UPLOAD_TIMEOUT.multipliedBy(2));
@@ -169,7 +171,9 @@ final class StoreFaultsTest {
                 case IN_DOUBT -> List.of("old", expected);
             };
             world.reclaimAfter(World.UPLOAD_TIMEOUT.multipliedBy(2));
-            strike.late.forEach(Supplier::get);
+            for (Supplier<?> late : strike.late) {
+                Object _ = late.get();
+            }
             world.assertNoGarbageStays();
             assertThat(world.get("key")).as("after %s at step %d", fault, step).isIn(allowed);
             hasStruck = strike.stepsLeft <= 0;
