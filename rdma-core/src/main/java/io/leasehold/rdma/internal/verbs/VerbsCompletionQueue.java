@@ -334,8 +334,9 @@ public final class VerbsCompletionQueue implements CompletionQueue {
         }
     }
 
+    /// Synchronized, so that a device that closes waits for a thread that is still destroying the queue.
     @Override
-    public void close() {
+    public synchronized void close() {
         lock.lock();
         try {
             if (closed) {

@@ -373,9 +373,10 @@ public final class VerbsDevice implements RdmaDevice {
     }
 
     void remove(VerbsQueuePair queuePair) {
-        queuePairs.free(queuePair.queues().slot());
         queuePair.queues().sends().unuse(queuePair);
         queuePair.queues().receives().unuse(queuePair);
+        // Last, since a device that closes waits only for the queue pairs in its table.
+        queuePairs.free(queuePair.queues().slot());
     }
 
     /// The queue pair with that number, if there is one.

@@ -713,12 +713,13 @@ public final class VerbsQueuePair implements QueuePair {
             } catch (NativeFailure e) {
                 failure = e;
             }
+            // Under the lock: whoever finds the queue pair closed may close its completion queues and its domain next.
+            queues.domain().disown();
+            device.remove(this);
         } finally {
             control.unlock();
         }
         end(ending, "the peer's queue pair was closed");
-        device.remove(this);
-        queues.domain().disown();
         if (failure != null) {
             throw failure.toRdmaException("freeing queue pair " + number());
         }

@@ -31,8 +31,11 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Whatever is closed, and in whatever order: nothing of it reaches the library any more, where it would be memory that was freed.
 @Timeout(180)
@@ -115,6 +118,29 @@ final class ClosedObjectsTest {
                     user.get(60, TimeUnit.SECONDS);
                 }
                 assertThat(objects.fake.usedAfterFree).as("what was used after it was freed, in round %s", round).isEmpty();
+                assertThat(objects.device.resources()).isEqualTo(ResourceCounts.NONE);
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aDeviceThatCloses_waitsForWhatAnotherThreadIsClosing(boolean isCompletionQueue) throws Exception {
+        try (Arena arena = Arena.ofShared()) {
+            for (int round = 0; round < ROUNDS; round++) {
+                Objects objects = new Objects(arena);
+                AutoCloseable closing = isCompletionQueue ? objects.device.createCompletionQueue(4) : objects.queuePair;
+                Thread closer = new Thread(objects.device::close);
+                objects.fake.duringDestroy = () -> {
+                    objects.fake.duringDestroy = () -> { };
+                    closer.start();
+                    while (closer.getState() == Thread.State.RUNNABLE || closer.getState() == Thread.State.TIMED_WAITING) {
+                        LockSupport.parkNanos(100_000);
+                    }
+                };
+                closing.close();
+                closer.join();
+                assertThat(objects.fake.usedAfterFree).isEmpty();
                 assertThat(objects.device.resources()).isEqualTo(ResourceCounts.NONE);
             }
         }

@@ -102,6 +102,8 @@ public class FakeVerbs implements VerbsLibrary {
     final List<Long> destroyedPairs = new CopyOnWriteArrayList<>();
     /// Runs while a queue pair is being modified, before it is.
     volatile Runnable duringModify = () -> { };
+    /// Runs while a queue pair or a completion queue is being destroyed, before it is.
+    volatile Runnable duringDestroy = () -> { };
     /// What the next control call of that name fails with.
     String failing = "";
     int failingWith;
@@ -542,6 +544,8 @@ public class FakeVerbs implements VerbsLibrary {
 
     @Override
     public void destroyCq(long queue) {
+        duringDestroy.run();
+        touch(context, "ibv_destroy_cq");
         free(queue, "ibv_destroy_cq");
         calls++;
     }
@@ -607,6 +611,7 @@ public class FakeVerbs implements VerbsLibrary {
     @Override
     public void destroyQp(long queuePair) {
         call("ibv_destroy_qp");
+        duringDestroy.run();
         free(queuePair, "ibv_destroy_qp");
         destroyedPairs.add(queuePair);
     }
