@@ -18,7 +18,6 @@ import io.leasehold.lease.internal.node.memory.Allocation.Use;
 import io.leasehold.lease.internal.node.memory.FreeRanges.Span;
 import io.leasehold.lease.internal.node.memory.NodeHeap;
 import io.leasehold.lease.internal.node.memory.NodeMemory;
-import io.leasehold.lease.internal.node.memory.Pool;
 import io.leasehold.lease.internal.protocol.AccessBits;
 import io.leasehold.lease.internal.protocol.ControlMessage.Acquire;
 import io.leasehold.lease.internal.protocol.ControlMessage.Allocate;
@@ -30,7 +29,6 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Allocated;
 import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeap;
 import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeapById;
 import io.leasehold.lease.internal.protocol.ControlMessage.Done;
-import io.leasehold.lease.internal.protocol.ControlMessage.Free;
 import io.leasehold.lease.internal.protocol.ControlMessage.FreeNamed;
 import io.leasehold.lease.internal.protocol.ControlMessage.Heap;
 import io.leasehold.lease.internal.protocol.ControlMessage.Identified;
@@ -81,6 +79,7 @@ public final class MemoryDesk {
     private final Shortage shortage;
     private final HeapUpkeep upkeep;
     private final MemoryWaits waits;
+    private final SessionAllocations sessionAllocations;
     private final CatalogueEntries catalogue;
     private final NameIndex index;
     private final Map<String, Allocation> named = new HashMap<>();
@@ -110,6 +109,11 @@ public final class MemoryDesk {
         catalogue = new CatalogueEntries(memory);
         index = new NameIndex(permissions);
         waits = new MemoryWaits(this, shortage, permissions, letExpire, clock);
+        sessionAllocations = new SessionAllocations(this, memory, permissions);
+    }
+
+    SessionAllocations sessionAllocations() {
+        return sessionAllocations;
     }
 
     HeapUpkeep upkeep() {
@@ -228,7 +232,7 @@ public final class MemoryDesk {
         return space;
     }
 
-    private LeaseTerms termsOf(Acquire acquire, Allocation space, long offset, long lengthBytes) throws RefusedException {
+    LeaseTerms termsOf(Acquire acquire, Allocation space, long offset, long lengthBytes) throws RefusedException {
         long maxTermNanos = options.maxTerm().toNanos();
         LeaseTerms terms = acquire.wholeChunk() ? LeaseTerms.of(acquire, space.offset(), space.lengthBytes(), maxTermNanos)
                 : LeaseTerms.of(acquire, offset, lengthBytes, maxTermNanos);
@@ -240,7 +244,7 @@ public final class MemoryDesk {
         return terms;
     }
 
-    private static void checkForm(Acquire acquire, long offset, long lengthBytes) throws RefusedException {
+    static void checkForm(Acquire acquire, long offset, long lengthBytes) throws RefusedException {
         if (offset < 0 || lengthBytes < 1 && !acquire.wholeChunk()) {
             throw bad("range " + offset + " of " + lengthBytes + " bytes is none");
         }
@@ -288,85 +292,6 @@ public final class MemoryDesk {
         }
         permissions.checkMayCall(session, space.use().target(), access);
         return callTargets.permit(session.principal, heap != null ? heap.spaces() : List.of(space));
-    }
-
-    // ---- memory of a session
-
-    Reply allocate(NodeSession session, Allocate request) throws RefusedException {
-        return allocate(session, "", request.bytes());
-    }
-
-    /// @param hint the pool; empty for general memory
-    Reply allocate(NodeSession session, String hint, long bytes) throws RefusedException {
-        Allocation space = takeFor(session, hint, bytes);
-        session.memory.put(space.offset(), space);
-        return new Allocated(space.offset(), space.lengthBytes());
-    }
-
-    /// Allocates memory for the lease that `request` asks for. The caller must [settle][#settle] it. Until then it is not the session's,
-    /// so no other request can lease it or free it.
-    LeaseDemand.Wanted allocateLeased(NodeSession session, AllocateLeased request) throws RefusedException {
-        Acquire acquire = request.acquire();
-        if (acquire.offset() != 0 || acquire.wholeChunk()) {
-            throw bad("the lease of an allocation covers exactly that allocation");
-        }
-        checkForm(acquire, 0, acquire.lengthBytes());
-        permissions.checkMayLease(session, new Use.OfSession(session.id).target(), acquire);
-        Allocation space = takeFor(session, request.hint(), acquire.lengthBytes());
-        try {
-            return new LeaseDemand.Wanted(space, termsOf(acquire, space, space.offset(), space.lengthBytes()));
-        } catch (RefusedException e) {
-            free(space);
-            throw e;
-        }
-    }
-
-    /// Gives the session the memory of [#allocateLeased] if its lease was granted, and frees it otherwise.
-    void settle(NodeSession session, Allocation space, boolean isGranted) {
-        if (isGranted) {
-            session.memory.put(space.offset(), space);
-        } else {
-            free(space);
-        }
-    }
-
-    private Allocation takeFor(NodeSession session, String hint, long bytes) throws RefusedException {
-        permissions.checkMayChange(session, AccessPolicy.Kind.SESSION, "");
-        if (session.memory.size() >= NodeSession.ALLOCATIONS_MAX) {
-            throw new RefusedException(Reason.OUT_OF_MEMORY, "the session has " + NodeSession.ALLOCATIONS_MAX
-                    + " allocations; allocate larger ones and divide them");
-        }
-        Use use = new Use.OfSession(session.id);
-        return hint.isEmpty() ? take(bytes, use, session.account) : takeBlock(hint, bytes, use, session.account);
-    }
-
-    private Allocation takeBlock(String hint, long bytes, Use use, Account account) throws RefusedException {
-        Pool pool = memory.pools().get(hint);
-        if (pool == null) {
-            throw new RefusedException(Reason.NO_SUCH_NAME, "the node has no pool '" + hint + "'; start it with --pools, or choose one of "
-                    + memory.pools().keySet());
-        }
-        long blockBytes = pool.size().blockBytes();
-        if (bytes < 1 || bytes > blockBytes) {
-            throw bad(bytes + " bytes were asked for; pool '" + hint + "' allocates 1 to " + blockBytes);
-        }
-        Allocation space = memory.allocate(pool, bytes, use, account);
-        if (space == null) {
-            throw new RefusedException(Reason.OUT_OF_MEMORY, blockBytes > account.roomBytes()
-                    ? "a block of " + blockBytes + " bytes was asked for; " + account.describe()
-                    : "all " + pool.size().totalBytes() / blockBytes + " blocks of pool '" + hint + "' are in use");
-        }
-        return space;
-    }
-
-    Reply free(NodeSession session, Free request) throws RefusedException {
-        Allocation space = session.memory.get(request.offset());
-        if (space == null) {
-            throw bad("offset " + request.offset() + " is no allocation of this session, or was freed before");
-        }
-        session.memory.remove(space.offset());
-        release(space);
-        return new Done();
     }
 
     /// Frees all that a session has allocated; its leases have ended.
@@ -474,7 +399,7 @@ public final class MemoryDesk {
         }
     }
 
-    private Allocation take(long bytes, Use use, Account account) throws RefusedException {
+    Allocation take(long bytes, Use use, Account account) throws RefusedException {
         if (bytes < 1) {
             throw bad(bytes + " bytes of memory were asked for");
         }
@@ -495,7 +420,7 @@ public final class MemoryDesk {
                 + " wait for leases to end; raise memoryBytes of the node's NodeOptions");
     }
 
-    private void release(Allocation space) {
+    void release(Allocation space) {
         namedById.remove(space.use().allocation());
         index.remove(space);
         evict.accept(space);
@@ -504,7 +429,7 @@ public final class MemoryDesk {
     }
 
     /// Frees memory that all leases have left or are about to.
-    private void free(Allocation space) {
+    void free(Allocation space) {
         callTargets.freed(space);
         if (space.leases().isEmpty()) {
             memory.free(space);
@@ -626,15 +551,6 @@ public final class MemoryDesk {
         return bytes > memory.bytes() ? 0 : Math.max(0, bytes);
     }
 
-    /// The pool of which a request asks for a block.
-    @Nullable Pool poolWanted(Request request) {
-        return switch (request) {
-            case AllocatePooled pooled -> memory.pools().get(pooled.hint());
-            case AllocateLeased leased -> memory.pools().get(leased.hint());
-            default -> null;
-        };
-    }
-
     @Nullable NodeHeap findHeap(long id) {
         return heaps.get(id);
     }
@@ -689,7 +605,7 @@ public final class MemoryDesk {
         reclaimable.clear();
     }
 
-    private static RefusedException bad(String detail) {
+    static RefusedException bad(String detail) {
         return new RefusedException(Reason.BAD_REQUEST, detail);
     }
 }

@@ -131,7 +131,7 @@ final class MemoryWaits {
     /// Whether a request asks for memory that is free, but neither reclaimed nor zeroed yet, so that it is served after some steps of
     /// [MemoryDesk#tidy]; or held up by leases that are about to end.
     boolean mustWait(Request request) {
-        Pool pool = desk.poolWanted(request);
+        Pool pool = desk.sessionAllocations().poolWanted(request);
         if (pool != null) {
             return pool.awaitsZeroing();
         }

@@ -240,9 +240,10 @@ final class RequestDesk {
     private void allocateLeased(NodeSession session, long requestId, AllocateLeased request) {
         try {
             checkMoreLeases(session, 1);
-            LeaseDemand.Wanted wanted = memory.allocateLeased(session, request);
+            LeaseDemand.Wanted wanted = memory.sessionAllocations().allocateLeased(session, request);
             // Nobody holds a lease on new memory, so there is nothing to wait for.
-            leases.request(session, requestId, List.of(wanted), 0, isGranted -> memory.settle(session, wanted.space(), isGranted));
+            leases.request(session, requestId, List.of(wanted), 0,
+                    isGranted -> memory.sessionAllocations().settle(session, wanted.space(), isGranted));
         } catch (RefusedException e) {
             refuseLease(session, requestId, e);
         }
@@ -288,9 +289,9 @@ final class RequestDesk {
         try {
             return switch (request) {
                 case MoreKeys more -> sessions.moreKeys(session, more);
-                case Allocate allocate -> memory.allocate(session, allocate);
-                case AllocatePooled(String hint, long bytes) -> memory.allocate(session, hint, bytes);
-                case Free free -> memory.free(session, free);
+                case Allocate allocate -> memory.sessionAllocations().allocate(session, "", allocate.bytes());
+                case AllocatePooled(String hint, long bytes) -> memory.sessionAllocations().allocate(session, hint, bytes);
+                case Free free -> memory.sessionAllocations().free(session, free);
                 case OpenNamed open -> memory.openWithoutIdentity(session, open);
                 case FreeNamed free -> memory.freeNamed(session, free);
                 case OpenHeap open -> memory.openHeap(session, open);
