@@ -34,7 +34,7 @@ public final class KeyOrder<K> {
                     .put(fromLong(key.getLeastSignificantBits())).array(),
             bytes -> new UUID(toLong(bytes), toLong(Arrays.copyOfRange(bytes, Long.BYTES, bytes.length))), true);
     /// Byte arrays, as `Arrays.compareUnsigned` orders them.
-    public static final KeyOrder<byte[]> BYTES = of("ordered-bytes", byte[]::clone, byte[]::clone);
+    public static final KeyOrder<byte[]> BYTES = raw("ordered-bytes");
 
     private final String name;
     private final Function<? super K, byte[]> encoder;
@@ -54,6 +54,11 @@ public final class KeyOrder<K> {
     public static <K> KeyOrder<K> of(String name, Function<? super K, byte[]> encoder, Function<byte[], ? extends K> decoder) {
         Preconditions.checkArgument(Spec.isName(name), "the name of an order must have 1 to %s bytes", Spec.NAME_BYTES_MAX);
         return new KeyOrder<>(name, Objects.requireNonNull(encoder, "encoder"), Objects.requireNonNull(decoder, "decoder"), false);
+    }
+
+    /// The encoded keys of the order `name`, for a program that lacks that order. See [Codec#raw].
+    public static KeyOrder<byte[]> raw(String name) {
+        return of(name, byte[]::clone, byte[]::clone);
     }
 
     /// The name of the encoding.

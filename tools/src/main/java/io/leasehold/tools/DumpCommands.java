@@ -5,6 +5,7 @@ import com.google.common.collect.ImmutableMap;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.StructureInfo;
 import io.leasehold.structures.StructureInfo.Kind;
+import io.leasehold.tools.dump.DumpWriter;
 import io.leasehold.tools.dump.Dumper;
 import io.leasehold.tools.dump.Progress;
 import io.leasehold.tools.dump.Restorer;
@@ -28,7 +29,7 @@ final class DumpCommands {
     }
 
     @Command(name = "dump", mixinStandardHelpOptions = true,
-            description = {"Writes structures to a file, with their times to live. It leaves out objects and sorted maps.",
+            description = {"Writes structures to a file, with their times to live. It leaves out objects.",
                 "Clients may go on meanwhile, but the file is then no snapshot of one moment."})
     static int dump(@Mixin Client io, @Parameters(index = "0", paramLabel = "FILE") Path file,
             @Parameters(index = "1..*", arity = "0..*", paramLabel = "NAME", description = "default: all; a 0.1.0 node cannot list them")
@@ -41,8 +42,8 @@ final class DumpCommands {
         boolean isOutput = Files.exists(file) && Files.exists(STANDARD_OUTPUT) && Files.isSameFile(file, STANDARD_OUTPUT);
         return io.run(client -> {
             List<StructureInfo> structures = names == null ? all(io, client)
-                    : names.stream().distinct().map(name -> Client.requireKind(Client.require(client, name), Kind.MAP, Kind.QUEUE,
-                            Kind.COUNTER, Kind.MEMORY)).toList();
+                    : names.stream().distinct().map(name -> Client.requireKind(Client.require(client, name),
+                            DumpWriter.KINDS.toArray(Kind[]::new))).toList();
             Progress progress = new Progress(io::note, System::nanoTime);
             new Dumper(client, InstantSource.system(), progress).write(structures, file);
             if (isOutput) {
@@ -63,9 +64,9 @@ final class DumpCommands {
         }
         all.stream().filter(info -> info.kind() == Kind.OTHER).forEach(info -> io.note("leaves out '" + info.name()
                 + "', which is no structure; if it is part of a cluster's, give all nodes of the cluster"));
-        all.stream().filter(info -> info.kind() == Kind.OBJECT || info.kind() == Kind.SORTED_MAP).forEach(info -> io.note("leaves out the "
+        all.stream().filter(info -> info.kind() == Kind.OBJECT).forEach(info -> io.note("leaves out the "
                 + info + ", because a dump cannot hold it; back up the nodes' data directories"));
-        return all.stream().filter(info -> List.of(Kind.MAP, Kind.QUEUE, Kind.COUNTER, Kind.MEMORY).contains(info.kind())).toList();
+        return all.stream().filter(info -> DumpWriter.KINDS.contains(info.kind())).toList();
     }
 
     @Command(name = "restore", mixinStandardHelpOptions = true,

@@ -75,8 +75,8 @@ final class NameCommands {
                 case MAP -> fields.put("size", client.map(name, codecs.getFirst(), codecs.getLast()).open().mappingCount());
                 case QUEUE -> fields.put("size", client.queue(name, codecs.getFirst()).open().size());
                 case COUNTER -> fields.put("value", client.counter(name).open().get());
-                case SORTED_MAP -> fields.put("size", client.sortedMap(name, KeyOrder.<byte[]>of(info.codecs().getFirst(), key -> key,
-                        key -> key), codecs.getLast()).open().mappingCount());
+                case SORTED_MAP -> fields.put("size", client.sortedMap(name, KeyOrder.raw(info.codecs().getFirst()), codecs.getLast())
+                        .open().mappingCount());
                 case MEMORY, LOCK, OTHER, OBJECT -> { }
             }
             if (io.isJson()) {

@@ -87,6 +87,10 @@ public final class DumpReader {
         }
     }
 
+    private static boolean hasEntries(Kind kind) {
+        return kind == Kind.MAP || kind == Kind.SORTED_MAP;
+    }
+
     private Item item(int type) throws IOException {
         Item.Structure owner = current;
         if (type == DumpWriter.STRUCTURE) {
@@ -94,7 +98,7 @@ public final class DumpReader {
             current = structure();
             return current;
         }
-        check(owner != null && type == (owner.kind() == Kind.MAP ? DumpWriter.ENTRY : DumpWriter.PIECE), "a record is out of place");
+        check(owner != null && type == (hasEntries(owner.kind()) ? DumpWriter.ENTRY : DumpWriter.PIECE), "a record is out of place");
         if (type == DumpWriter.ENTRY) {
             return new Item.Entry(bytes(length(KEY_BYTES_MAX)), bytes(length(VALUE_BYTES_MAX)), in.readLong());
         }
@@ -110,7 +114,7 @@ public final class DumpReader {
         check(code >= 1 && code <= DumpWriter.KINDS.size(), "a structure is of no known kind");
         Kind kind = DumpWriter.KINDS.get(code - 1);
         String name = text(NAME_BYTES_MAX);
-        List<String> codecs = kind == Kind.MAP ? List.of(text(CODEC_BYTES_MAX), text(CODEC_BYTES_MAX))
+        List<String> codecs = hasEntries(kind) ? List.of(text(CODEC_BYTES_MAX), text(CODEC_BYTES_MAX))
                 : kind == Kind.QUEUE ? List.of(text(CODEC_BYTES_MAX)) : List.of();
         Item.Structure read = new Item.Structure(kind, name, codecs, in.readLong(), Duration.ofNanos(in.readLong()), in.readInt(),
                 in.readInt());

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.hash.Hashing;
 import com.google.common.hash.HashingOutputStream;
-import io.leasehold.structures.StructureInfo;
+import io.leasehold.structures.StructureInfo.Kind;
 import java.io.BufferedOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -21,7 +21,7 @@ import java.util.List;
 /// piece     = 3:u8 bytes
 /// ```
 ///
-/// The kinds are map 1, with two codecs; queue 2, with one; counter 3 and memory 4, with none.
+/// The kinds are map 1 and sorted map 5, with two codecs; queue 2, with one; counter 3 and memory 4, with none.
 public final class DumpWriter {
     static final String MAGIC = "LHDUMP";
     static final int VERSION = 1;
@@ -29,9 +29,8 @@ public final class DumpWriter {
     static final int STRUCTURE = 1;
     static final int ENTRY = 2;
     static final int PIECE = 3;
-    /// By their codes, from 1.
-    static final List<StructureInfo.Kind> KINDS = List.of(StructureInfo.Kind.MAP, StructureInfo.Kind.QUEUE, StructureInfo.Kind.COUNTER,
-            StructureInfo.Kind.MEMORY);
+    /// What a dump can hold, by the codes from 1.
+    public static final List<Kind> KINDS = List.of(Kind.MAP, Kind.QUEUE, Kind.COUNTER, Kind.MEMORY, Kind.SORTED_MAP);
 
     private final OutputStream buffered;
     private final HashingOutputStream digested;

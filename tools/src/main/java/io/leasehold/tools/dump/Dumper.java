@@ -2,6 +2,7 @@ package io.leasehold.tools.dump;
 
 import com.google.common.primitives.Longs;
 import io.leasehold.structures.Codec;
+import io.leasehold.structures.KeyOrder;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.MapOptions;
 import io.leasehold.structures.StructureInfo;
@@ -74,6 +75,11 @@ public final class Dumper {
                             entry.timeToLive().isZero() ? 0 : clock.millis() + entry.timeToLive().toMillis())));
                 }
             }
+            case SORTED_MAP -> {
+                try (var map = client.sortedMap(info.name(), KeyOrder.raw(info.codecs().getFirst()), codecs.getLast()).open()) {
+                    map.forEach((key, value) -> out.accept(new Item.Entry(key, value, 0)));
+                }
+            }
             case QUEUE -> {
                 try (var queue = client.queue(info.name(), codecs.getFirst()).open()) {
                     queue.scan().forEach(element -> out.accept(new Item.Bytes(element)));
@@ -90,7 +96,7 @@ public final class Dumper {
                     out.accept(new Item.Bytes(memory.read(offset, (int) Math.min(Pieces.BYTES, info.capacity() - offset))));
                 }
             }
-            case LOCK, OTHER, OBJECT, SORTED_MAP -> throw new IllegalArgumentException("a dump cannot hold the " + info);
+            case LOCK, OTHER, OBJECT -> throw new IllegalArgumentException("a dump cannot hold the " + info);
         }
     }
 }

@@ -7,6 +7,7 @@ import com.google.common.primitives.Longs;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.CounterBuilder;
+import io.leasehold.structures.KeyOrder;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.MapBatch;
 import io.leasehold.structures.MapOptions;
@@ -16,6 +17,7 @@ import io.leasehold.structures.QueueOptions;
 import io.leasehold.structures.RemoteAtomicLong;
 import io.leasehold.structures.RemoteHashMap;
 import io.leasehold.structures.RemoteQueue;
+import io.leasehold.structures.RemoteSortedMap;
 import io.leasehold.structures.StructureInfo;
 import io.leasehold.structures.StructureInfo.Kind;
 import java.io.IOException;
@@ -28,9 +30,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -117,6 +122,8 @@ public final class Restorer {
             int wanted = replicasOf(structure);
             Preconditions.checkArgument(wanted <= durable, "the %s needs %s durable nodes, and there are %s; see --replicas", structure,
                     wanted, durable);
+            Preconditions.checkArgument(wanted > 0 || structure.kind() != Kind.SORTED_MAP, "the %s needs a replica; see --replicas",
+                    structure);
             Preconditions.checkArgument(wanted == 0 || structure.name().getBytes(UTF_8).length <= REPLICATED_NAME_BYTES_MAX,
                     "the name of the %s is too long for replicas", structure);
             if (!replaces && rivalOf(structure).isPresent()) {
@@ -176,6 +183,7 @@ public final class Restorer {
     private Target open(Item.Structure structure, int copies) {
         return switch (structure.kind()) {
             case MAP -> openMap(structure, copies);
+            case SORTED_MAP -> openSortedMap(structure, copies);
             case QUEUE -> openQueue(structure, copies);
             case COUNTER -> {
                 CounterBuilder builder = client.counter(structure.name()).timeout(TIMEOUT);
@@ -189,7 +197,7 @@ public final class Restorer {
                 yield new Target(items -> bytesOf(items).forEach(piece -> memory.writeUnlessZero(offset.getAndAdd(piece.length),
                         piece)), () -> { });
             }
-            case LOCK, OTHER, OBJECT, SORTED_MAP -> throw new IllegalStateException("no dump holds the " + structure);
+            case LOCK, OTHER, OBJECT -> throw new IllegalStateException("no dump holds the " + structure);
         };
     }
 
@@ -211,6 +219,16 @@ public final class Restorer {
                 }
             }
             sets.load();
+        }, map::close);
+    }
+
+    private Target openSortedMap(Item.Structure structure, int copies) {
+        RemoteSortedMap<byte[], byte[]> map = client.sortedMap(structure.name(), KeyOrder.raw(structure.codecs().getFirst()),
+                Codec.raw(structure.codecs().getLast())).replicas(copies).timeout(TIMEOUT).open();
+        return new Target(items -> {
+            Map<byte[], byte[]> entries = new TreeMap<>(Arrays::compareUnsigned);
+            items.stream().map(Item.Entry.class::cast).forEach(entry -> entries.put(entry.key(), entry.value()));
+            map.putAll(entries);
         }, map::close);
     }
 
