@@ -48,13 +48,29 @@ final class ObjectOperations {
             if (!Conditions.isModified(request, "", head.etag(), head.modifiedMillis())) {
                 return Response.empty(304, Maps.filterKeys(headers, CACHE_HEADERS::contains));
             }
-            Optional<ByteRange> part = Optional.ofNullable(request.header("range"))
-                    .filter(_ -> Conditions.allowsRange(request, head.etag())).flatMap(range -> ByteRange.parse(range, head.sizeBytes()));
+            Optional<ByteRange> part = request.query().containsKey("partNumber") ? numberedPart(request, object, headers)
+                    : Optional.ofNullable(request.header("range")).filter(_ -> Conditions.allowsRange(request, head.etag()))
+                            .flatMap(range -> ByteRange.parse(range, head.sizeBytes()));
             part.ifPresent(range -> headers.put("content-range", range.contentRange(head.sizeBytes())));
             ByteRange range = part.orElse(object.whole());
             return new Response(part.isPresent() ? 206 : 200, headers, range.length(),
                     request.method().equals("HEAD") ? InputStream.nullInputStream() : object.bytes(range));
         });
+    }
+
+    /// The transfer managers of Amazon's SDKs download each object so. `Content-Range` cannot describe an empty object.
+    private static Optional<ByteRange> numberedPart(Request request, StoredObject object, Map<String, String> headers) {
+        if (request.header("range") != null) {
+            throw ErrorCode.INVALID_REQUEST.because("A request asks for a range or for a part, but not for both.");
+        }
+        int number = UploadOperations.partNumber(request.parameter("partNumber"));
+        if (number > object.partCount()) {
+            throw ErrorCode.INVALID_PART_NUMBER.because("The object has " + object.partCount() + " parts.");
+        }
+        if (object.isMultipart()) {
+            headers.put("x-amz-mp-parts-count", String.valueOf(object.partCount()));
+        }
+        return object.head().sizeBytes() == 0 ? Optional.empty() : Optional.of(object.part(number));
     }
 
     Response put(Request request, Payload payload) throws IOException {

@@ -45,7 +45,7 @@ final class Router {
         ObjectOperations objects = new ObjectOperations(store);
         UploadOperations uploads = new UploadOperations(store);
         List<String> none = List.of();
-        List<String> overrides = Metadata.STANDARD.stream().map(name -> "response-" + name).toList();
+        List<String> reading = Stream.concat(Stream.of("partNumber"), Metadata.STANDARD.stream().map(name -> "response-" + name)).toList();
         routes = List.of(
                 new Route("GET", Target.SERVICE, "", none, (_, _) -> buckets.listBuckets()),
                 new Route("PUT", Target.BUCKET, "", none, (request, _) -> buckets.create(request)),
@@ -60,8 +60,8 @@ final class Router {
                 new Route("GET", Target.BUCKET, "uploads", listing("max-uploads", "key-marker", "upload-id-marker"),
                         (request, _) -> uploads.list(request)),
                 new Route("POST", Target.BUCKET, "delete", none, objects::deleteMany),
-                new Route("GET", Target.OBJECT, "", overrides, (request, _) -> objects.get(request)),
-                new Route("HEAD", Target.OBJECT, "", overrides, (request, _) -> objects.get(request)),
+                new Route("GET", Target.OBJECT, "", reading, (request, _) -> objects.get(request)),
+                new Route("HEAD", Target.OBJECT, "", reading, (request, _) -> objects.get(request)),
                 new Route("PUT", Target.OBJECT, "", none, objects::put),
                 new Route("DELETE", Target.OBJECT, "", none, (request, _) -> objects.delete(request)),
                 new Route("GET", Target.OBJECT, "tagging", none, (request, _) -> objects.tags(request)),

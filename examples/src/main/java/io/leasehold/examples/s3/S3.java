@@ -45,7 +45,8 @@ public final class S3 implements Callable<Integer> {
     private int replicas;
     @Option(names = "--store", paramLabel = "NAME", description = "The name that the store's maps begin with (s3).")
     private String name = "s3";
-    @Option(names = "--abandon-after", paramLabel = "SECONDS", description = "Aborts a multipart upload that is idle so long (86400).")
+    @Option(names = "--abandon-after", paramLabel = "SECONDS",
+            description = "Aborts a multipart upload that is idle so long (86400), but not within 5 minutes of a part.")
     private int abandonAfterSeconds = 86_400;
     @Option(names = "--until-stdin-closes", description = "Ends when the standard input does.")
     private boolean untilStdinCloses;

@@ -1,6 +1,8 @@
 package io.leasehold.examples.s3;
 
+import com.google.common.base.Strings;
 import com.google.common.io.ByteStreams;
+import com.google.common.primitives.Longs;
 import com.google.common.util.concurrent.Uninterruptibles;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
@@ -36,7 +38,8 @@ final class S3Server implements AutoCloseable {
     private static final Duration ADMISSION_TIMEOUT = Duration.ofSeconds(30);
     private static final Duration STALL_CHECK_INTERVAL = Duration.ofMillis(250);
     private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(5);
-    /// The reclaimer pauses at least so many times as long as its last pass took.
+    /// The reclaimer pauses at least so many times as long as the shorter of its last two passes took. One alone may
+    /// have included a pause of the process or an outage of the node.
     private static final int RECLAIM_PAUSE_FACTOR = 20;
     /// The JDK keeps a buffer of twice the longest write for each connection.
     private static final int WRITE_BYTES = 16 << 10;
@@ -132,7 +135,7 @@ final class S3Server implements AutoCloseable {
             if (isHead && response.status() != 304) {
                 exchange.getResponseHeaders().set("content-length", String.valueOf(response.lengthBytes()));
             }
-            drain(requestBody);
+            drain(exchange, requestBody);
             stalls.watch(() -> exchange.sendResponseHeaders(response.status(), -1));
             return;
         }
@@ -144,14 +147,17 @@ final class S3Server implements AutoCloseable {
             stalls.watch(() -> out.write(buffer, 0, length));
         }
         stalls.watch(out::flush);
-        drain(requestBody);
+        drain(exchange, requestBody);
         stalls.watch(out::close);
     }
 
-    /// Most clients read a response only after they have sent the whole request, and the JDK has told them to continue.
-    private static void drain(InputStream body) throws IOException {
-        if (ByteStreams.exhaust(ByteStreams.limit(body, Source.BYTES_MAX + 1)) > Source.BYTES_MAX) {
-            throw new IOException("the body does not end");
+    /// Most clients read a response only after they have sent the whole request, and the JDK has told them to continue. One that has
+    /// stated a body past the limit is cut off instead.
+    private static void drain(HttpExchange exchange, InputStream body) throws IOException {
+        Long stated = Longs.tryParse(Strings.nullToEmpty(exchange.getRequestHeaders().getFirst("content-length")));
+        long limit = stated != null && stated > Source.BYTES_MAX ? 0 : Source.BYTES_MAX;
+        if (ByteStreams.exhaust(ByteStreams.limit(body, limit + 1)) > limit) {
+            throw new IOException("the body is too long");
         }
     }
 
@@ -163,12 +169,15 @@ final class S3Server implements AutoCloseable {
 
     private void reclaim(ObjectStore store, Duration interval, LongSupplier nanos) {
         Duration pause = interval;
+        long previousNanos = 0;
         while (!Uninterruptibles.awaitUninterruptibly(closed, pause)) {
             long startNanos = nanos.getAsLong();
             try {
                 store.reclaim();
-                pause = Duration.ofNanos(Math.max(interval.toNanos(), RECLAIM_PAUSE_FACTOR * (nanos.getAsLong() - startNanos)));
-            } catch (RuntimeException e) {
+                long passNanos = nanos.getAsLong() - startNanos;
+                pause = Duration.ofNanos(Math.max(interval.toNanos(), RECLAIM_PAUSE_FACTOR * Math.min(passNanos, previousNanos)));
+                previousNanos = passNanos;
+            } catch (RuntimeException | OutOfMemoryError e) {
                 LOG.log(closed.getCount() == 0 ? Level.DEBUG : Level.WARNING, "the reclaimer will try again: " + e);
             }
         }

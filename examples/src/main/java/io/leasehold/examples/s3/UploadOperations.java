@@ -108,7 +108,7 @@ final class UploadOperations {
         return XmlWriter.of(root).text("Bucket", request.name().bucket()).text("Key", request.name().key());
     }
 
-    private static int partNumber(String text) {
+    static int partNumber(String text) {
         long number = Request.parseNumber("The number of a part", text);
         if (number < 1 || number > Part.NUMBER_MAX) {
             throw ErrorCode.INVALID_ARGUMENT.because("The number of a part is from 1 to " + Part.NUMBER_MAX + ".");

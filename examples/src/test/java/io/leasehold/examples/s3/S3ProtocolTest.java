@@ -1,6 +1,7 @@
 package io.leasehold.examples.s3;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import io.leasehold.examples.s3.RawClient.Reply;
 import io.leasehold.examples.s3.protocol.SignatureV4;
@@ -94,10 +95,17 @@ final class S3ProtocolTest {
         assertThat(send("PUT /k", "other", "content-md5: XUFAKrxLKna5cZ2REBfFkg==").outcome()).isEqualTo("400 BadDigest");
         assertThat(send("PUT /k", "other", "content-md5: short").outcome()).isEqualTo("400 InvalidDigest");
         assertThat(send("PUT /k", "other", "x-amz-checksum-crc32: NhCmhg==").outcome()).isEqualTo("400 BadDigest");
+        assertThat(send("PUT /k?x-amz-checksum-crc32=NhCmhg%3D%3D", "other").outcome()).isEqualTo("400 BadDigest");
+        assertThat(send("PUT /k?x-amz-checksum-crc32=AAAAAA%3D%3D", "hello").outcome()).as("an SDK's placeholder").isEqualTo("200");
         assertThat(send("PUT /k", "other", "x-amz-meta-a: " + "a".repeat(2048)).outcome()).isEqualTo("400 MetadataTooLarge");
         assertThat(send("PUT /k", "other", "authorization: none").outcome()).isEqualTo("400 InvalidRequest");
         try (Socket huge = client.begin("PUT " + bucket + "/k", 6L << 30)) {
             assertThat(Reply.read(huge.getInputStream()).outcome()).isEqualTo("400 EntityTooLarge");
+            assertThatIOException().as("the server takes no more of the body").isThrownBy(() -> {
+                for (int i = 0; i < 64; i++) {
+                    huge.getOutputStream().write(new byte[1 << 20]);
+                }
+            });
         }
         try (Socket cut = client.begin("PUT " + bucket + "/k", 1 << 20)) {
             cut.getOutputStream().write(new byte[600_000]);
@@ -212,6 +220,23 @@ final class S3ProtocolTest {
         byte[] whole = Arrays.copyOf(large, large.length + 3);
         System.arraycopy(new byte[] {'e', 'l', 'l'}, 0, whole, large.length, 3);
         assertThat(send("GET /m", "", "range: bytes=4000000-").body()).isEqualTo(Arrays.copyOfRange(whole, 4_000_000, whole.length));
+        assertThat(send("GET /m?partNumber=1").body()).isEqualTo(large);
+        Reply last = send("GET /m?partNumber=2");
+        assertThat(last.text()).isEqualTo("ell");
+        assertThat(last.headers()).containsEntry("x-amz-mp-parts-count", "2")
+                .containsEntry("content-range", "bytes 5242880-5242882/5242883");
+    }
+
+    @Test
+    void aPlainObjectHasOnePart() {
+        Reply only = send("GET /k?partNumber=1");
+        assertThat(only.outcome() + " " + only.text()).isEqualTo("206 hello");
+        assertThat(only.headers()).doesNotContainKey("x-amz-mp-parts-count");
+        assertThat(send("GET /k?partNumber=2").outcome()).isEqualTo("416 InvalidPartNumber");
+        assertThat(send("GET /k?partNumber=1", "", "range: bytes=0-1").outcome()).isEqualTo("400 InvalidRequest");
+        send("PUT /empty");
+        assertThat(send("GET /empty?partNumber=1").outcome()).isEqualTo("200");
+        assertThat(send("GET /empty", "", "range: bytes=0-9").one("ActualObjectSize")).isEqualTo("0");
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.leasehold.examples.s3.protocol;
 
+import com.google.common.collect.ImmutableMap;
 import java.math.BigInteger;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -27,7 +28,9 @@ public record ByteRange(long first, long length) {
             return Optional.empty();
         }
         if (first >= size) {
-            throw ErrorCode.INVALID_RANGE.because("The range lies outside the object's " + size + " bytes.");
+            // Amazon's C client recognises an empty object by this element.
+            throw new S3Exception(ErrorCode.INVALID_RANGE, "The range lies outside the object's " + size + " bytes.",
+                    ImmutableMap.of("ActualObjectSize", String.valueOf(size)));
         }
         return Optional.of(new ByteRange(first, Math.min(last, size - 1) - first + 1));
     }

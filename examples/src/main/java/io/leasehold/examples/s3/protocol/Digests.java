@@ -4,7 +4,9 @@ import com.google.common.primitives.Longs;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
+import java.util.Base64;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import java.util.zip.CRC32;
 import java.util.zip.CRC32C;
 import java.util.zip.Checksum;
@@ -29,6 +31,12 @@ public final class Digests {
         } catch (NoSuchAlgorithmException e) {
             throw new IllegalStateException("this JDK lacks " + name, e);
         }
+    }
+
+    /// Whether a header states the checksum of an empty body.
+    static boolean isOfNoBytes(String header, String value) {
+        return Stream.of("sha1", "sha256", "crc32", "crc32c", "crc64nvme").anyMatch(name -> header.equals("x-amz-checksum-" + name)
+                && value.equals(Base64.getEncoder().encodeToString(of(name).digest())));
     }
 
     /// A CRC whose digest is its value in big-endian order.

@@ -1,5 +1,7 @@
 package io.leasehold.examples.s3.protocol;
 
+import com.google.common.collect.ImmutableMap;
+
 /// The errors of S3 that the server reports, each with its name in an error document and its HTTP status.
 public enum ErrorCode {
     ACCESS_DENIED("AccessDenied", 403),
@@ -20,6 +22,7 @@ public enum ErrorCode {
     INVALID_BUCKET_NAME("InvalidBucketName", 400),
     INVALID_DIGEST("InvalidDigest", 400),
     INVALID_PART("InvalidPart", 400),
+    INVALID_PART_NUMBER("InvalidPartNumber", 416),
     INVALID_PART_ORDER("InvalidPartOrder", 400),
     INVALID_RANGE("InvalidRange", 416),
     INVALID_REQUEST("InvalidRequest", 400),
@@ -63,6 +66,6 @@ public enum ErrorCode {
 
     /// Returns an exception with this code, for the caller to throw.
     public S3Exception because(String message) {
-        return new S3Exception(this, message);
+        return new S3Exception(this, message, ImmutableMap.of());
     }
 }

@@ -44,7 +44,7 @@ public record Request(String method, String path, Map<String, String> query, Map
             String lower = Ascii.toLowerCase(name);
             if (!lower.startsWith("x-amz-")) {
                 rest.put(name, value);
-            } else if (!lower.startsWith("x-amz-checksum-")) {
+            } else if (!Digests.isOfNoBytes(lower, value)) {
                 // Some SDKs presign with the checksum of an empty body, since they cannot know the real one.
                 all.putIfAbsent(lower, asHeaderValue(value));
             }

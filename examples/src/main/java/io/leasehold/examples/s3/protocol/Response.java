@@ -23,8 +23,10 @@ public record Response(int status, Map<String, String> headers, long lengthBytes
 
     /// The error document for a request of `resource`.
     public static Response of(S3Exception error, String resource) {
-        return of(error.code().status(), XmlWriter.withoutNamespace("Error").text("Code", error.code().text())
-                .text("Message", String.valueOf(error.getMessage())).text("Resource", resource));
+        XmlWriter document = XmlWriter.withoutNamespace("Error").text("Code", error.code().text())
+                .text("Message", String.valueOf(error.getMessage())).text("Resource", resource);
+        error.details().forEach(document::text);
+        return of(error.code().status(), document);
     }
 
     private static Response of(int status, XmlWriter document) {

@@ -80,7 +80,9 @@ public final class SignatureV4 {
             throw ErrorCode.ACCESS_DENIED.because("The request is not signed.");
         }
         if (header == null || !header.startsWith(ALGORITHM + " ")) {
-            throw ErrorCode.INVALID_REQUEST.because("The server accepts only signatures by " + ALGORITHM + ".");
+            // s3cmd returns to version 4 only for exactly this text.
+            throw ErrorCode.INVALID_REQUEST.because(
+                    "The authorization mechanism you have provided is not supported. Please use " + ALGORITHM + ".");
         }
         Map<String, String> fields =
                 FIELD.matcher(header).results().collect(Collectors.toMap(field -> field.group(1), field -> field.group(2), (_, _) -> ""));

@@ -15,10 +15,10 @@ import java.util.stream.Stream;
 /// @param loose the chunks of an upload that are no part of it
 record Content(String bucket, String key, Map<String, String> headers, boolean isMultipart, State state, long deadlineMillis,
         List<Part> parts, List<Loose> loose) {
-    /// The state only moves forward.
+    /// The state only moves forward. The names are stored, and are equally long so that a full store can close a content.
     enum State {
         /// Its bytes are arriving. A plain PUT stays so when the index names it.
-        OPEN,
+        OPENED,
         /// The parts of an upload are final.
         SEALED,
         /// Nobody may begin to link it into the index. It is an object if the index names it already.

@@ -150,7 +150,9 @@ final class Index {
                 Place place = locate(name.bucket(), name.key());
                 Head current = place.leaf().get(name.key());
                 Head next = change.apply(current);
-                if ((Objects.equals(current, next) && !evenIfUnchanged) || swap(name, place, next)) {
+                // No swap succeeds on a frozen leaf, and replacing it would need memory that a full store lacks.
+                boolean needsFence = evenIfUnchanged && !place.leaf().isFrozen();
+                if ((Objects.equals(current, next) && !needsFence) || swap(name, place, next)) {
                     return current;
                 }
             }

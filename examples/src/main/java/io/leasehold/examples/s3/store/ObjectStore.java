@@ -106,7 +106,7 @@ public final class ObjectStore {
         condition.check(existing == null ? null : existing.etag());
         UUID id = ids.get();
         long start = clock.millis();
-        Content content = new Content(name.bucket(), name.key(), headers, false, State.OPEN, Heartbeat.deadline(start),
+        Content content = new Content(name.bucket(), name.key(), headers, false, State.OPENED, Heartbeat.deadline(start),
                 List.of(new Part(1, id, source.sizeBytes(), "", start)), List.of());
         contents.create(id, content);
         String etag;

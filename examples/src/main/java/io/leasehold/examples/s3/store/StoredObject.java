@@ -31,6 +31,22 @@ public final class StoredObject {
         return new ByteRange(0, head.sizeBytes());
     }
 
+    /// Whether it was uploaded in parts.
+    public boolean isMultipart() {
+        return content.isMultipart();
+    }
+
+    /// One, unless it was uploaded in more.
+    public int partCount() {
+        return content.parts().size();
+    }
+
+    /// The range of a part, by its position from 1.
+    public ByteRange part(int position) {
+        return new ByteRange(content.parts().stream().limit(position - 1L).mapToLong(Part::sizeBytes).sum(),
+                content.parts().get(position - 1).sizeBytes());
+    }
+
     /// Streams a range. If the object is replaced meanwhile, the stream either goes on with this version or throws an `S3Exception`.
     public InputStream bytes(ByteRange range) {
         return chunks.read(content.parts(), range);

@@ -62,7 +62,7 @@ public final class Uploads {
             throw ErrorCode.SLOW_DOWN.because("The store has " + UPLOADS_MAX + " uploads in progress; complete or abort some.");
         }
         UUID id = ids.get();
-        contents.create(id, new Content(name.bucket(), name.key(), headers, true, State.OPEN, idleDeadline(), List.of(), List.of()));
+        contents.create(id, new Content(name.bucket(), name.key(), headers, true, State.OPENED, idleDeadline(), List.of(), List.of()));
         listed.put(id, new Upload(id, name.bucket(), name.key(), clock.millis()));
         return id;
     }
@@ -93,7 +93,7 @@ public final class Uploads {
     /// Makes an object of the parts with these numbers and entity tags. A client may repeat the call, after a failure or a success.
     public Head complete(ObjectName name, UUID id, SortedMap<Integer, String> chosen, Precondition condition) {
         Content sealed = contents.change(id, content -> {
-            if (of(name, content).state() != State.OPEN) {
+            if (of(name, content).state() != State.OPENED) {
                 return content;
             }
             return requireComplete(content.keeping(part -> chosen.containsKey(part.number())), chosen).with(State.SEALED)
@@ -156,7 +156,7 @@ public final class Uploads {
 
     private Content changeOpen(ObjectName name, UUID id, UnaryOperator<Content> change) {
         return contents.change(id, content -> {
-            if (of(name, content).state() != State.OPEN) {
+            if (of(name, content).state() != State.OPENED) {
                 throw noSuchUpload();
             }
             return change.apply(content).keptUntil(idleDeadline());

@@ -11,6 +11,7 @@ import io.leasehold.examples.s3.protocol.Source;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.OutcomeUnknownException;
+import io.leasehold.structures.Codec;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.time.Duration;
@@ -133,6 +134,22 @@ final class StoreFaultsTest {
                 assertThat(own.heads().stream().filter(head -> !head.key().equals("victim"))).hasSize(Index.LEAF_HEADS_MAX + 1);
                 assertThat(own.tables.leaves()).hasSize(2);
             }
+        }
+    }
+
+    /// A full replicated map refuses every write that adds a byte.
+    @Test
+    void anAbortNeedsNoMemory() throws IOException {
+        try (World own = new World()) {
+            Uploads uploads = own.store.uploads();
+            UUID id = uploads.create(name("key"), Map.of());
+            uploads.putPart(name("key"), id, 1, source("part"));
+            Content open = own.tables.contents().get(id);
+            Codec<Content> codec = Codec.ofRecord(Content.class);
+            assertThat(codec.encodedBytes(open.with(Content.State.CLOSED))).isEqualTo(codec.encodedBytes(open));
+            uploads.abort(name("key"), id);
+            assertThat(own.tables.leaves()).isEmpty();
+            assertThat(own.tables.chunks()).isEmpty();
         }
     }
 
