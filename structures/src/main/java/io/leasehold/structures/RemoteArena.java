@@ -30,8 +30,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// An operation that needs a node throws [io.leasehold.lease.NodeUnavailableException] if that stays away until the timeout. The arena
 /// keeps its dirty pages, and the caller may try again. A write that fails after its first page has the effect `UNKNOWN`. Once the
-/// arena has lost memory or its ownership, every operation throws [io.leasehold.lease.LeaseExpiredException] or
-/// [io.leasehold.lease.NoSuchNameException].
+/// arena has found that it has lost memory or its ownership, every operation throws [io.leasehold.lease.LeaseExpiredException] or
+/// [io.leasehold.lease.NoSuchNameException]. Until then it serves the pages in its cache.
 public final class RemoteArena implements AutoCloseable {
     private final PagedMemory memory;
     private final long base;

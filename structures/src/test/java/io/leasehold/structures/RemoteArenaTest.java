@@ -22,8 +22,13 @@ import java.lang.foreign.MemorySegment;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.BitSet;
+import java.util.Collections;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -121,7 +126,7 @@ final class RemoteArenaTest {
         try (RemoteArena second = small(session).named("heap").open()) {
             assertFilled(second, second.root(), MIB);
             assertThatThrownBy(() -> second.getInt(unflushed)).isInstanceOf(OutOfBoundsException.class);
-            assertThat(session.names()).as("header, checkpoint and one region").hasSize(3);
+            assertThat(session.names()).as("header, checkpoint, reserve and one region").hasSize(4);
         }
         RemoteArena.destroy(session, "heap");
         assertThat(session.names()).isEmpty();
@@ -150,6 +155,50 @@ final class RemoteArenaTest {
         try (RemoteArena second = small(node.connect(Deployment.WRITER)).named("heap").open()) {
             assertThatThrownBy(first::close).isInstanceOf(LeaseExpiredException.class).hasMessageContaining("another opener");
             assertFilled(second, address, MIB);
+        }
+    }
+
+    @Test
+    void openersThatRaceTakeTurns() throws Exception {
+        try (ExecutorService threads = Executors.newCachedThreadPool()) {
+            Callable<Void> opener = () -> {
+                Session own = node.connect(Deployment.WRITER);
+                for (int i = 0; i < 25; i++) {
+                    try (RemoteArena arena = small(own).named("heap").timeout(WAIT).open()) {
+                        arena.setRoot(arena.root() == 0 ? arena.calloc(1, 4) : arena.root());
+                        arena.putInt(arena.root(), arena.getInt(arena.root()) + 1);
+                    }
+                }
+                return null;
+            };
+            for (Future<Void> done : threads.invokeAll(Collections.nCopies(4, opener))) {
+                done.get();
+            }
+        }
+        try (RemoteArena arena = small(session).named("heap").open()) {
+            assertThat(arena.getInt(arena.root())).isEqualTo(100);
+        }
+    }
+
+    @Test
+    void itGivesMemoryBackToAFullNode() {
+        try (RemoteArena arena = small(session).named("heap").open()) {
+            arena.setRoot(filled(arena, 8192));
+            long large = arena.malloc(12 * MIB);
+            arena.flush();
+            for (int bytes = 4 * MIB; bytes > 0;) {
+                try {
+                    session.allocate(bytes);
+                } catch (CapacityException _) {
+                    bytes /= 4;
+                }
+            }
+            arena.free(large);
+            arena.flush();
+            assertThat(arena.counts().remoteBytes()).isEqualTo(4 * MIB);
+        }
+        try (RemoteArena arena = small(session).named("heap").open()) {
+            assertFilled(arena, arena.root(), 8192);
         }
     }
 

@@ -69,7 +69,8 @@ public final class FaultHandler implements AutoCloseable {
                 onFailure.accept(e);
                 LOG.log(System.Logger.Level.ERROR, "native code waits for a page that the arena cannot provide; halting", e);
             } finally {
-                Runtime.getRuntime().halt(EXIT_STATUS);
+                // Runtime.halt ends in C's exit, which waits for ever if the suspended thread holds the lock of a stream.
+                libc.call(Call.EXIT_GROUP, EXIT_STATUS, 0, 0);
             }
         }
     }
@@ -112,6 +113,8 @@ public final class FaultHandler implements AutoCloseable {
                 throw OutOfBoundsException.of("native code touched the page at address " + Pages.bytes(page)
                         + ", which has no allocated block of the arena", null);
             }
+        } else if (page == strayPage) {
+            strayRepeats = 0;
         }
         if (fault != PagedMemory.Fault.WOKEN) {
             range.setAtIndex(JAVA_LONG, 0, frames.base() + Pages.bytes(page));

@@ -17,7 +17,7 @@ final class Libc {
     /// The numbers of the system calls on x86-64 and on AArch64.
     enum Call {
         READ(0, 63), WRITE(1, 64), CLOSE(3, 57), MMAP(9, 222), MUNMAP(11, 215), IOCTL(16, 29), MADVISE(28, 233), PPOLL(271, 73),
-        EVENTFD(290, 19), USERFAULTFD(323, 282);
+        EVENTFD(290, 19), EXIT_GROUP(231, 94), USERFAULTFD(323, 282);
 
         private final long number;
 

@@ -1,5 +1,6 @@
 package io.leasehold.structures.internal.arena;
 
+import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.Lease;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NameEntry;
@@ -14,15 +15,18 @@ import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /// Keeps an arena in named memory: a [header][Ownership] under the arena's name, and *parts* with random ids under names of their nodes.
 /// Each region is a part, and so is the [Checkpoint], which lies at the header's node.
 public final class NamedStore implements Store {
     private static final System.Logger LOG = System.getLogger(NamedStore.class.getName());
+    private static final int RESERVE_BYTES_MIN = 32 << 10;
 
     private final Nodes nodes;
     private final String name;
@@ -32,6 +36,7 @@ public final class NamedStore implements Store {
     /// The checkpoints that the header may lead to. There are several after a commit in doubt.
     private final List<Long> checkpoints = new ArrayList<>();
     private byte[] committed = new byte[0];
+    private @Nullable NamedPart reserve;
 
     private NamedStore(Nodes nodes, String name, NamedMemory header, RandomGenerator random) {
         this.nodes = nodes;
@@ -73,6 +78,7 @@ public final class NamedStore implements Store {
             state.parts().forEach(region -> kept.add(partName(region.id())));
         }
         freePartsExcept(kept);
+        keepReserve();
         return state;
     }
 
@@ -147,25 +153,71 @@ public final class NamedStore implements Store {
             nodes.retry(ownership::verify);
             return;
         }
-        NamedPart part = nodes.retry(() -> create(ownership.node(), bytes.length));
+        NamedPart part = nodes.retry(() -> createCheckpoint(bytes.length));
         List<Long> obsolete = List.copyOf(checkpoints);
         checkpoints.add(part.id);
         committed = new byte[0];
-        nodes.retry(() -> {
-            try (Lease lease = part.acquire().lease()) {
-                lease.write(0, bytes);
-            }
-            ownership.commit(part.id);
-            return part;
-        });
+        publish(part, bytes);
         committed = bytes;
         checkpoints.removeAll(obsolete);
         obsolete.forEach(id -> free(ownership.node(), partName(id)));
     }
 
+    private void publish(NamedPart part, byte[] bytes) {
+        AtomicBoolean isInDoubt = new AtomicBoolean();
+        try {
+            nodes.retry(() -> {
+                try (Lease lease = part.acquire().lease()) {
+                    lease.write(0, bytes);
+                }
+                try {
+                    ownership.commit(part.id);
+                } catch (LeaseException e) {
+                    isInDoubt.compareAndSet(false, e.effect() == LeaseException.Effect.UNKNOWN);
+                    throw e;
+                }
+                return part;
+            });
+        } catch (LeaseException e) {
+            throw isInDoubt.get() ? e.afterPartialEffect() : e;
+        }
+    }
+
+    private NamedPart createCheckpoint(int bytes) {
+        try {
+            return create(ownership.node(), bytes);
+        } catch (CapacityException _) {
+            freeReserve();
+            return create(ownership.node(), bytes);
+        }
+    }
+
+    @Override
+    public void keepReserve() {
+        long wantedBytes = RESERVE_BYTES_MIN + (long) committed.length;
+        if (reserve == null || reserve.memory.lengthBytes() < wantedBytes) {
+            try {
+                NamedPart larger = create(ownership.node(), 2 * wantedBytes);
+                freeReserve();
+                reserve = larger;
+            } catch (LeaseException e) {
+                LOG.log(System.Logger.Level.DEBUG, "arena '" + name + "' has no reserve for its next checkpoint", e);
+            }
+        }
+    }
+
+    private void freeReserve() {
+        if (reserve != null) {
+            reserve.free();
+            reserve = null;
+        }
+    }
+
     @Override
     public void close() {
-        ownership.close();
+        try (ownership) {
+            freeReserve();
+        }
     }
 
     private final class NamedPart implements Memory {

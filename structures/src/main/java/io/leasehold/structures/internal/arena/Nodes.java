@@ -11,6 +11,7 @@ import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.Session;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
@@ -58,10 +59,11 @@ public final class Nodes {
         return Comparators.min(TERM, at.maxTerm());
     }
 
-    /// Repeats an idempotent step while a lease lapses or a node is away, until the timeout.
+    /// Repeats an idempotent step while a lease lapses or a node is away, until the timeout. That counts from the first failure, since a
+    /// pause of this process may have caused that one and outlasted the timeout.
     <T> T retry(Supplier<T> step) {
-        long start = clock.getAsLong();
-        long deadline = start - failsFastUntilNanos < 0 ? start : start + timeoutNanos;
+        long allowedNanos = clock.getAsLong() - failsFastUntilNanos < 0 ? 0 : timeoutNanos;
+        Long firstFailureNanos = null;
         boolean wasDenied = false;
         for (long backoffMillis = 0;; backoffMillis = Math.min(BACKOFF_MAX_MILLIS, 2 * backoffMillis + 1)) {
             requireIntact();
@@ -75,8 +77,10 @@ public final class Nodes {
                 wasDenied = true;
             } catch (LeaseExpiredException | LeaseConflictException | NodeUnavailableException | OutcomeUnknownException e) {
                 requireIntact();
-                if (clock.getAsLong() - deadline >= 0) {
-                    failsFastUntilNanos = clock.getAsLong() + FAIL_FAST_NANOS;
+                long now = clock.getAsLong();
+                firstFailureNanos = Objects.requireNonNullElse(firstFailureNanos, now);
+                if (now - firstFailureNanos >= allowedNanos) {
+                    failsFastUntilNanos = now + FAIL_FAST_NANOS;
                     // A write-back in doubt leaves its pages dirty, so the caller's operation has had no effect.
                     throw e instanceof LeaseConflictException ? e
                             : NodeUnavailableException.of("the arena cannot reach its memory: " + e.getMessage(), e);
@@ -84,6 +88,11 @@ public final class Nodes {
             }
             Uninterruptibles.sleepUninterruptibly(backoffMillis, TimeUnit.MILLISECONDS);
         }
+    }
+
+    /// Gives the next step the whole timeout, even if one has just timed out.
+    void stopFailingFast() {
+        failsFastUntilNanos = clock.getAsLong();
     }
 
     /// Fails the arena for good, and returns the failure. Each later operation gets an exception of its own from `failure`.

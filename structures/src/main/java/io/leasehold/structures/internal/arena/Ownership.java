@@ -1,5 +1,6 @@
 package io.leasehold.structures.internal.arena;
 
+import com.google.common.collect.Comparators;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.Lease;
@@ -33,6 +34,8 @@ final class Ownership implements AutoCloseable {
     private static final int TOKEN = 8;
     private static final int CHECKPOINT = 16;
     private static final int RENEWALS_PER_TERM = 3;
+    /// Until a renewal succeeds, another opener may take over while this one serves its cache.
+    private static final Duration RENEWAL_RETRY_PAUSE = Duration.ofMillis(100);
 
     private final Nodes nodes;
     private final NamedMemory header;
@@ -54,8 +57,11 @@ final class Ownership implements AutoCloseable {
     static Ownership take(Nodes nodes, NamedMemory header, long token) {
         Ownership ownership = new Ownership(nodes, header, token);
         try {
-            Duration term = nodes.retry(ownership::writeToken);
-            nodes.retry(ownership::verify);
+            Duration term = nodes.retry(() -> {
+                Duration granted = ownership.writeToken();
+                ownership.renew();
+                return granted;
+            });
             Thread.ofVirtual().name("leasehold-arena-owner").start(() -> ownership.renewEvery(term.dividedBy(RENEWALS_PER_TERM)));
             return ownership;
         } catch (LeaseConflictException e) {
@@ -138,6 +144,9 @@ final class Ownership implements AutoCloseable {
     private ByteBuffer requireToken(Lease lease) {
         ByteBuffer found = read(lease);
         if (found.getLong(TOKEN) != token) {
+            if (held == null) {
+                throw LeaseConflictException.of("another opener wrote its token at the same time", null);
+            }
             throw nodes.lose(() -> LeaseExpiredException.of("another opener took arena '" + header.name()
                     + "' over while this one had no lease; changes since the last flush may be lost", null));
         }
@@ -145,10 +154,13 @@ final class Ownership implements AutoCloseable {
     }
 
     private void renewEvery(Duration period) {
-        while (!Uninterruptibles.awaitUninterruptibly(closed, period) && !nodes.isLost()) {
+        Duration pause = period;
+        while (!Uninterruptibles.awaitUninterruptibly(closed, pause) && !nodes.isLost()) {
             try {
                 renew();
+                pause = period;
             } catch (LeaseException e) {
+                pause = Comparators.min(period, RENEWAL_RETRY_PAUSE);
                 LOG.log(System.Logger.Level.DEBUG, "cannot renew the lease on arena '" + header.name() + "'", e);
             } catch (IllegalStateException _) {
                 // The program has closed the arena or the session.

@@ -216,6 +216,7 @@ public final class PagedMemory implements AutoCloseable {
             store.commit(() -> new Checkpoint(root, regions.snapshot(allocator::usesRegion, stored), allocator.snapshot()));
             // The previous checkpoint may have needed these regions.
             regions.free(region -> !allocator.usesRegion(region));
+            store.keepReserve();
         } finally {
             lock.unlock();
         }
@@ -256,6 +257,8 @@ public final class PagedMemory implements AutoCloseable {
         try (store; frames) {
             try {
                 if (store.outlivesHandle()) {
+                    // It is the last chance for the dirty pages.
+                    nodes.stopFailingFast();
                     flush();
                 }
             } finally {

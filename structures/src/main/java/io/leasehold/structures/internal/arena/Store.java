@@ -37,6 +37,10 @@ public interface Store extends AutoCloseable {
     /// Records the state for a later opener, after all dirty pages have been written.
     void commit(Supplier<Checkpoint> state);
 
+    /// Tries to hold room for the next commit, without which a program could not even give memory back to a full node.
+    default void keepReserve() {
+    }
+
     @Override
     void close();
 }

@@ -1,0 +1,42 @@
+package io.leasehold.structures.internal.arena;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.leasehold.lease.LeaseExpiredException;
+import io.leasehold.lease.NodeUnavailableException;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Test;
+
+final class NodesTest {
+    private static final long TIMEOUT_NANOS = 10_000_000_000L;
+
+    private final AtomicLong nanos = new AtomicLong();
+    private final Nodes nodes = new Nodes(null, TIMEOUT_NANOS, nanos::get);
+
+    /// Runs a step whose first `failures` attempts each outlast the timeout, and returns the number of attempts.
+    private int attempts(int failures) {
+        AtomicInteger attempts = new AtomicInteger();
+        return nodes.retry(() -> {
+            if (attempts.incrementAndGet() <= failures) {
+                nanos.addAndGet(2 * TIMEOUT_NANOS);
+                throw LeaseExpiredException.of("injected", null);
+            }
+            return attempts.get();
+        });
+    }
+
+    @Test
+    void aPauseOfTheClientDoesNotUseUpTheTimeout() {
+        assertThat(attempts(1)).isEqualTo(2);
+    }
+
+    @Test
+    void afterATimeoutOnlyTheLastFlushRetries() {
+        assertThatThrownBy(() -> attempts(2)).isInstanceOf(NodeUnavailableException.class);
+        assertThatThrownBy(() -> attempts(1)).isInstanceOf(NodeUnavailableException.class);
+        nodes.stopFailingFast();
+        assertThat(attempts(1)).isEqualTo(2);
+    }
+}
