@@ -20,6 +20,7 @@ final class BouncedCalls {
             "remove", 0b1, "rename", 0b11, "popen", 0b11, "system", 0b1, "dlopen", 0b1, "dlsym", 0b10);
     private static final long FREAD = C.function("fread");
     private static final long FWRITE = C.function("fwrite");
+    private static final long SYSTEM = C.function("system");
     private static final long FPUTS = C.function("fputs");
     private static final long FFLUSH = C.function("fflush");
 
@@ -58,7 +59,8 @@ final class BouncedCalls {
                 result = c.call(function, (mask & 1) == 0 || first == 0 ? first : c.copyString(arena, first).address(),
                         (mask & 2) == 0 || second == 0 ? second : c.copyString(arena, second).address(), third);
             }
-            c.setError(c.lastError());
+            // Lua takes an errno beside the exit status of a command for a failure to run it.
+            c.setError(function == SYSTEM && (int) result != -1 ? 0 : c.lastError());
             return result;
         });
     }

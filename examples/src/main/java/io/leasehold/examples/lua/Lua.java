@@ -20,6 +20,10 @@ import picocli.CommandLine.Parameters;
 public final class Lua implements Callable<Integer> {
     /// As much as the main thread of a C program has.
     private static final long STACK_BYTES = 8 << 20;
+    /// SIGHUP, SIGINT and SIGTERM.
+    private static final List<Long> ENDING_SIGNALS = List.of(1L, 2L, 15L);
+    private static final long SIG_DFL = 0;
+    private static final long SIG_IGN = 1;
     private static final long RESIDENT_MIN = 64 << 10;
     private static final long RESIDENT_MAX = 64L << 30;
     private static final int MEBIBYTES_MIN = 8;
@@ -76,6 +80,7 @@ public final class Lua implements Callable<Integer> {
         try (Leasehold client = target.connect();
                 RemoteArena arena = RemoteArena.builder(client.session()).residentBytes(residentBytes).nativePointers(Lua::abort).open()) {
             C c = new C(Lua::abort);
+            letSignalsKill(c);
             Heap heap = new Heap(arena);
             // The node frees the heap when the process has gone.
             Interpreter interpreter = new Interpreter(c, heap, new FastPaths(c, !isPortable), status -> System.exit(end(status, arena)));
@@ -94,10 +99,22 @@ public final class Lua implements Callable<Integer> {
         return status;
     }
 
-    /// The script cannot go on without its heap. The JVM ends by C's `exit`, which writes out what the script has printed so far.
+    /// The script cannot go on without its heap. Its thread may be suspended with the lock of a stream, for which C's `exit` waits
+    /// since glibc 2.38. So this writes out what the script has printed without the lock, and ends at once.
     private static void abort(Throwable failure) {
         System.err.println("lua: the script cannot go on: " + Objects.requireNonNullElse(failure.getMessage(), failure));
-        System.exit(CommandLine.ExitCode.SOFTWARE);
+        C c = new C(_ -> { });
+        c.call(C.function("fflush_unlocked"), C.word(C.function("stdout")));
+        c.call(C.function("_exit"), CommandLine.ExitCode.SOFTWARE);
+    }
+
+    /// The JVM's handlers end in `exit` too, which would wait for a script that reads its input.
+    private static void letSignalsKill(C c) {
+        for (long signal : ENDING_SIGNALS) {
+            if (c.call(C.function("signal"), signal, SIG_DFL) == SIG_IGN) {
+                c.call(C.function("signal"), signal, SIG_IGN);
+            }
+        }
     }
 
     private static int report(Exception failure) {

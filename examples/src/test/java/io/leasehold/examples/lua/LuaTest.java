@@ -131,6 +131,17 @@ final class LuaTest {
         assertThat(outcome.err()).contains("lua: the script cannot go on: ");
     }
 
+    @Test
+    @Tag("long")
+    void aSignalEndsAScriptThatWaitsForInput() throws Exception {
+        Process process = start(example(Lua.class, "--memory 16m", script("print() io.stdout:flush() io.read()")));
+        assertThat(process.getInputStream().read()).isEqualTo('\n');
+        // Process.destroy would also close the input.
+        process.toHandle().destroy();
+        assertThat(process.waitFor(1, TimeUnit.MINUTES)).isTrue();
+        assertThat(process.exitValue()).isEqualTo(143);
+    }
+
     /// It would hang if Java code, such as an upcall, waited for a page while a collection was pending.
     @ParameterizedTest
     @Tag("long")
