@@ -2,12 +2,17 @@ package io.leasehold.structures;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import com.google.common.collect.Maps;
+import io.leasehold.lease.LeaseException;
+import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.testkit.RunSeed;
 import io.leasehold.testsupport.Tier;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -17,6 +22,9 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
@@ -91,6 +99,37 @@ final class RemoteSortedMapTest {
         }
         assertThat(polled).doesNotHaveDuplicates().hasSize(80);
         assertThat(map).isEqualTo(Map.of(-1, 20, -2, 20, -3, 20, -4, 20));
+    }
+
+    @Test
+    void aBulkChangeThatFailsMidwayMayHaveTakenEffect() {
+        RemoteSortedMap<Integer, Integer> map = client.sortedMap("bulk", KeyOrder.INT, Codec.INT).replicas(1).open();
+        List<Consumer<BooleanSupplier>> changes = List.of(step -> map.replaceAll((_, value) -> step.getAsBoolean() ? value + 1 : value),
+                step -> map.keySet().removeIf(_ -> step.getAsBoolean()), step -> map.values().removeIf(_ -> step.getAsBoolean()),
+                step -> map.entrySet().removeIf(_ -> step.getAsBoolean()), step -> map.keySet().retainAll(lacking(step)),
+                step -> map.values().retainAll(lacking(step)), step -> map.entrySet().retainAll(lacking(step)));
+        for (Consumer<BooleanSupplier> change : changes) {
+            for (int steps = 0; steps < 2; steps++) {
+                map.putAll(Map.of(1, 1, 2, 2, 3, 3));
+                AtomicInteger left = new AtomicInteger(steps);
+                LeaseException failure = catchThrowableOfType(LeaseException.class, () -> change.accept(() -> {
+                    if (left.getAndDecrement() == 0) {
+                        throw NodeUnavailableException.of("injected", null);
+                    }
+                    return true;
+                }));
+                assertThat(failure.effect()).isEqualTo(steps == 0 ? LeaseException.Effect.NONE : LeaseException.Effect.UNKNOWN);
+            }
+        }
+    }
+
+    private static Collection<Object> lacking(BooleanSupplier step) {
+        return new ArrayList<>() {
+            @Override
+            public boolean contains(Object element) {
+                return !step.getAsBoolean();
+            }
+        };
     }
 
     @Test

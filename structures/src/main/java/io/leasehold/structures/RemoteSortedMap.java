@@ -2,6 +2,7 @@ package io.leasehold.structures;
 
 import com.google.common.base.Preconditions;
 import com.google.common.primitives.Ints;
+import io.leasehold.structures.internal.memory.BulkChange;
 import io.leasehold.structures.internal.replicated.protocol.Edit;
 import io.leasehold.structures.internal.sorted.KeyRange;
 import io.leasehold.structures.internal.sorted.SortedOperation;
@@ -171,7 +172,8 @@ public final class RemoteSortedMap<K, V> extends AbstractMap<K, V> implements Co
     @Override
     public void replaceAll(BiFunction<? super K, ? super V, ? extends V> function) {
         Objects.requireNonNull(function, "function");
-        keySet().forEach(key -> computeIfPresent(key, (_, old) -> Objects.requireNonNull(function.apply(key, old), "value")));
+        BulkChange.run(bulk -> keySet().forEach(
+                key -> bulk.note(computeIfPresent(key, (_, old) -> Objects.requireNonNull(function.apply(key, old), "value")) != null)));
     }
 
     /// Writes the entries in batches of up to 1,024, each of which is atomic. It writes none if one is out of range or too long.
@@ -377,13 +379,9 @@ public final class RemoteSortedMap<K, V> extends AbstractMap<K, V> implements Co
 
     /// Removes the entries that match, unless their values have changed since the predicate saw them.
     boolean removeEntries(Predicate<Entry<K, V>> matches) {
-        boolean hasRemoved = false;
-        for (Iterator<Entry<byte[], byte[]>> scan = store.scan(range, window.isDescending(), true); scan.hasNext(); ) {
-            Entry<byte[], byte[]> found = scan.next();
-            hasRemoved |= matches.test(Objects.requireNonNull(entryOf(found)))
-                    && store.compareAndSet(found.getKey(), found.getValue(), null);
-        }
-        return hasRemoved;
+        Iterable<Entry<byte[], byte[]>> all = () -> store.scan(range, window.isDescending(), true);
+        return StoredEntries.removeEach(all, found -> matches.test(Objects.requireNonNull(entryOf(found)))
+                && store.compareAndSet(found.getKey(), found.getValue(), null));
     }
 
     @SuppressWarnings("unchecked") // The order throws ClassCastException for a key of another type, as a sorted map should.

@@ -1,18 +1,20 @@
 package io.leasehold.structures;
 
-import java.util.AbstractSet;
 import java.util.Comparator;
 import java.util.Iterator;
 import java.util.Map;
 import java.util.NavigableSet;
+import java.util.Objects;
 import java.util.Spliterator;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// The keys of a [RemoteSortedMap]. Its scans leave the values at the nodes.
-final class SortedKeySet<K> extends AbstractSet<K> implements NavigableSet<K> {
+final class SortedKeySet<K> extends SortedViews.ViewSet<K> implements NavigableSet<K> {
     private final RemoteSortedMap<K, ?> map;
 
     SortedKeySet(RemoteSortedMap<K, ?> map) {
+        super(map);
         this.map = map;
     }
 
@@ -27,21 +29,6 @@ final class SortedKeySet<K> extends AbstractSet<K> implements NavigableSet<K> {
     }
 
     @Override
-    public Spliterator<K> spliterator() {
-        return SortedViews.spliteratorOf(this, Spliterator.DISTINCT);
-    }
-
-    @Override
-    public int size() {
-        return map.size();
-    }
-
-    @Override
-    public boolean isEmpty() {
-        return map.isEmpty();
-    }
-
-    @Override
     public boolean contains(Object key) {
         return map.containsKey(key);
     }
@@ -52,8 +39,14 @@ final class SortedKeySet<K> extends AbstractSet<K> implements NavigableSet<K> {
     }
 
     @Override
-    public void clear() {
-        map.clear();
+    public boolean removeIf(Predicate<? super K> filter) {
+        Objects.requireNonNull(filter, "filter");
+        return StoredEntries.removeEach(this, key -> filter.test(key) && remove(key));
+    }
+
+    @Override
+    public Spliterator<K> spliterator() {
+        return SortedViews.spliteratorOf(this, Spliterator.DISTINCT);
     }
 
     @Override

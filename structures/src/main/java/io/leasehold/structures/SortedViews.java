@@ -23,10 +23,45 @@ final class SortedViews {
                 Spliterator.ORDERED | Spliterator.NONNULL | Spliterator.CONCURRENT | characteristics);
     }
 
-    static final class Entries<K, V> extends AbstractSet<Map.Entry<K, V>> {
+    /// Its bulk removals say so if they fail after they have removed something.
+    abstract static class ViewSet<E> extends AbstractSet<E> {
+        private final Map<?, ?> owner;
+
+        ViewSet(Map<?, ?> owner) {
+            this.owner = owner;
+        }
+
+        @Override
+        public boolean removeAll(Collection<?> unwanted) {
+            return size() > unwanted.size() ? StoredEntries.removeEach(unwanted, this::remove) : removeIf(unwanted::contains);
+        }
+
+        @Override
+        public boolean retainAll(Collection<?> wanted) {
+            return removeIf(Predicate.not(wanted::contains));
+        }
+
+        @Override
+        public int size() {
+            return owner.size();
+        }
+
+        @Override
+        public boolean isEmpty() {
+            return owner.isEmpty();
+        }
+
+        @Override
+        public void clear() {
+            owner.clear();
+        }
+    }
+
+    static final class Entries<K, V> extends ViewSet<Map.Entry<K, V>> {
         private final RemoteSortedMap<K, V> map;
 
         Entries(RemoteSortedMap<K, V> map) {
+            super(map);
             this.map = map;
         }
 
@@ -54,21 +89,6 @@ final class SortedViews {
         @Override
         public boolean removeIf(Predicate<? super Map.Entry<K, V>> filter) {
             return map.removeEntries(filter::test);
-        }
-
-        @Override
-        public int size() {
-            return map.size();
-        }
-
-        @Override
-        public boolean isEmpty() {
-            return map.isEmpty();
-        }
-
-        @Override
-        public void clear() {
-            map.clear();
         }
     }
 
@@ -98,6 +118,16 @@ final class SortedViews {
         public boolean removeIf(Predicate<? super V> filter) {
             Objects.requireNonNull(filter, "filter");
             return map.removeEntries(entry -> filter.test(entry.getValue()));
+        }
+
+        @Override
+        public boolean removeAll(Collection<?> unwanted) {
+            return removeIf(unwanted::contains);
+        }
+
+        @Override
+        public boolean retainAll(Collection<?> wanted) {
+            return removeIf(Predicate.not(wanted::contains));
         }
 
         @Override
