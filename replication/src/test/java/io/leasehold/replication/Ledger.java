@@ -31,7 +31,7 @@ public final class Ledger implements ObjectType<long[], Ledger.Step, Long> {
     private static final AtomicInteger RUNNING = new AtomicInteger();
     private static final AtomicBoolean HAS_OVERLAPPED = new AtomicBoolean();
 
-    public enum Verb { MIX, MOVE, MIX_ALL, THROW_HALFWAY, REFUSE, READ, REPORT, MEET, OVERFLOW, WRAPPED_ERROR, STALL }
+    public enum Verb { MIX, MOVE, MIX_ALL, THROW_HALFWAY, REFUSE, READ, REPORT, MEET, OVERFLOW, WRAPPED_ERROR, STALL, STALL_QUERY }
 
     public record Step(Verb verb, int account, int other, long id) {
         public static Step of(Verb verb, int account) {
@@ -98,6 +98,10 @@ public final class Ledger implements ObjectType<long[], Ledger.Step, Long> {
             case OVERFLOW -> mix(state, step.account, OVERFLOWS_LEFT.getAndDecrement() > 0 ? recurse(0) : 0);
             case WRAPPED_ERROR -> throw new IllegalStateException(new OutOfMemoryError("wrapped"));
             case STALL -> STALLED.acquireUninterruptibly();
+            case STALL_QUERY -> {
+                STALLED.acquireUninterruptibly();
+                return 0L;
+            }
             case MIX, REFUSE -> { }
         }
         return mix(state, step.account, step.id);
@@ -138,7 +142,7 @@ public final class Ledger implements ObjectType<long[], Ledger.Step, Long> {
 
     @Override
     public boolean isQuery(Step step) {
-        return step.verb == Verb.READ;
+        return step.verb == Verb.READ || step.verb == Verb.STALL_QUERY;
     }
 
     @Override

@@ -4,6 +4,7 @@ import static io.leasehold.replication.TestCluster.LONG;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import com.google.common.collect.Maps;
 import io.leasehold.lease.AccessDeniedException;
@@ -28,6 +29,7 @@ import io.leasehold.structures.ObjectType;
 import io.leasehold.structures.RemoteSortedMap;
 import io.leasehold.structures.ReplicatedObject;
 import io.leasehold.structures.internal.replicated.ClusterClient;
+import io.leasehold.testkit.Await;
 import java.io.IOException;
 import java.net.URL;
 import java.nio.file.Path;
@@ -202,7 +204,10 @@ final class ObjectsTest {
                 assertThat(cluster.node(node).whenEnded()).succeedsWithin(LONG);
             }
             IntStream.range(0, 12).forEach(_ -> late.put(0, new byte[1 << 20]));
-            assertThatThrownBy(() -> hasty.apply(READ)).isInstanceOf(NodeUnavailableException.class).hasMessageContaining("lacks the type");
+            // On a busy machine, the hasty handle may give up before the last node leads the group.
+            Await.until(LONG, "the caller learns the reason",
+                    () -> catchThrowableOfType(NodeUnavailableException.class, () -> hasty.apply(READ)).getMessage()
+                            .contains("lacks the type"));
             cluster.stop(3);
             cluster.start(3);
             assertThat(patient.apply(READ)).isEqualTo(32);
@@ -227,6 +232,24 @@ final class ObjectsTest {
             // The last authority ends while the change waits in vain.
             assertThatThrownBy(() -> hasty.apply(MIX)).isInstanceOf(LeaseException.class);
             assertThatThrownBy(() -> hasty.apply(READ)).isInstanceOf(NodeUnavailableException.class);
+        }
+    }
+
+    @Tag("long")
+    @Test
+    void queriesThatTheirClientsHaveGivenUpDoNotRun() {
+        int threads = Math.max(2, Runtime.getRuntime().availableProcessors());
+        try (Leasehold client = Leasehold.embedded(root)) {
+            ReplicatedObject<Step, Long> ledger = client.object("ledger", LEDGER).replicas(1).open();
+            ledger.apply(MIX);
+            ReplicatedObject<Step, Long> hasty = client.object("ledger", LEDGER).timeout(Duration.ofMillis(300)).open();
+            for (int i = 0; i < 2 * threads + 2; i++) {
+                assertThatThrownBy(() -> hasty.apply(Step.of(Verb.STALL_QUERY, 0))).isInstanceOf(NodeUnavailableException.class);
+            }
+            Ledger.STALLED.release(threads);
+            assertThat(ledger.apply(READ)).isOne();
+        } finally {
+            Ledger.STALLED.release(Ledger.STALLED.getQueueLength());
         }
     }
 }

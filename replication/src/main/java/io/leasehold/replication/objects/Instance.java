@@ -21,6 +21,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
@@ -90,8 +91,10 @@ public final class Instance<S, O, R> {
     ///
     /// @param roomBytes how long those that may grow can be together; the others are refused
     public List<Answer> apply(List<byte[]> requests, long roomBytes) throws ExecutionException {
+        AtomicBoolean isBlocked = new AtomicBoolean(true);
         return workers.supervise(() -> {
             lock.writeLock().lock();
+            isBlocked.set(false);
             try {
                 return applyLocked(requests, roomBytes);
             } catch (Exception | Error e) {
@@ -101,7 +104,7 @@ public final class Instance<S, O, R> {
             } finally {
                 lock.writeLock().unlock();
             }
-        }, finished::get);
+        }, finished::get, isBlocked::get);
     }
 
     private List<Answer> applyLocked(List<byte[]> requests, long roomBytes) {
@@ -169,7 +172,7 @@ public final class Instance<S, O, R> {
         return Ascii.truncate(thrown.toString(), DETAIL_LENGTH_MAX, "...");
     }
 
-    /// Runs a query in the background. The answer is `Unsure` if the client should ask again.
+    /// Runs a query in the background. The answer is `Unsure` if the client should ask again. One that is cancelled in time does not run.
     public CompletableFuture<Answer> query(byte[] request) {
         return CompletableFuture.supplyAsync(() -> {
             if (isAbandoned || !Uninterruptibles.tryLockUninterruptibly(lock.readLock(), QUERY_WAIT)) {
@@ -198,15 +201,23 @@ public final class Instance<S, O, R> {
 
     /// Captures the state. A failure leaves it as it was.
     public ObjectType.Snapshot capture() throws ExecutionException {
-        return workers.supervise(() -> {
-            // If the applier has given up on this, the lock still keeps it from changing the state.
-            lock.readLock().lock();
-            try {
-                return Objects.requireNonNull(type.snapshot(state), "the snapshot is null");
-            } finally {
-                lock.readLock().unlock();
-            }
-        }, () -> 0);
+        CompletableFuture<ObjectType.Snapshot> taken = new CompletableFuture<>();
+        try {
+            return workers.supervise(() -> {
+                // If the applier has given up on this, the lock still keeps it from changing the state.
+                lock.readLock().lock();
+                try {
+                    taken.complete(Objects.requireNonNull(type.snapshot(state), "the snapshot is null"));
+                    return taken.join();
+                } finally {
+                    lock.readLock().unlock();
+                }
+            }, () -> 0);
+        } catch (ExecutionException e) {
+            // Nobody will write a snapshot that comes too late.
+            CompletableFuture<Void> _ = taken.thenAccept(ObjectType.Snapshot::release);
+            throw e;
+        }
     }
 
     /// Starts no further operation or query.

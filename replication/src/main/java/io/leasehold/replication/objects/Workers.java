@@ -20,6 +20,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -29,12 +30,14 @@ final class Workers {
     private static final ThreadFactory THREADS = Thread.ofPlatform().daemon().name("leasehold-object").factory();
     /// A wait counts polls instead of reading a clock, so a pause of the process counts as one.
     private static final Duration POLL = Duration.ofMillis(100);
+    /// For so many times the limit, a wait for a query or a snapshot is no stall.
+    private static final int BLOCKED_FACTOR = 5;
     private static final int IDLE_SECONDS = 10;
 
     private final int threads;
     private final Duration stallMax;
     private final ExecutorService supervised = Executors.newCachedThreadPool(THREADS);
-    private final ExecutorService assistants;
+    private final ThreadPoolExecutor assistants;
 
     Workers(int threads, Duration stallMax) {
         this.threads = threads;
@@ -43,7 +46,7 @@ final class Workers {
     }
 
     /// A pool that has no threads while it is idle.
-    static ExecutorService pool(int size) {
+    static ThreadPoolExecutor pool(int size) {
         ThreadPoolExecutor pool = new ThreadPoolExecutor(size, size, IDLE_SECONDS, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), THREADS);
         pool.allowCoreThreadTimeOut(true);
         return pool;
@@ -59,6 +62,11 @@ final class Workers {
     /// @throws ExecutionException if it has thrown or stalled
     /// @throws CancellationException if the node closes first
     <T> T supervise(Callable<T> task, LongSupplier progress) throws ExecutionException {
+        return supervise(task, progress, () -> false);
+    }
+
+    /// @param isBlocked whether the task still waits for code that changes nothing, which may take longer
+    <T> T supervise(Callable<T> task, LongSupplier progress, BooleanSupplier isBlocked) throws ExecutionException {
         Future<T> running;
         try {
             running = supervised.submit(task);
@@ -66,12 +74,13 @@ final class Workers {
             throw closing();
         }
         long seen = progress.getAsLong();
+        long blockedPollsLeft = BLOCKED_FACTOR * stallMax.dividedBy(POLL);
         for (long polls = 0; polls < stallMax.dividedBy(POLL) && !supervised.isShutdown(); polls++) {
             try {
                 return Uninterruptibles.getUninterruptibly(running, POLL);
             } catch (TimeoutException _) {
                 long now = progress.getAsLong();
-                polls = now == seen ? polls : -1;
+                polls = now != seen || (isBlocked.getAsBoolean() && blockedPollsLeft-- > 0) ? -1 : polls;
                 seen = now;
             }
         }
@@ -105,6 +114,8 @@ final class Workers {
             assistants.execute(work);
         }
         work.run();
+        // If code that never returns keeps the assistants, their queue would keep the items of all later waves.
+        assistants.getQueue().removeIf(work::equals);
         Uninterruptibles.awaitUninterruptibly(left);
         if (failure.get() != null) {
             Throwables.throwIfUnchecked(Objects.requireNonNull(failure.get()));

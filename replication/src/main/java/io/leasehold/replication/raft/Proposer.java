@@ -124,17 +124,23 @@ public final class Proposer {
         int slot = query.slot();
         CompletableFuture<Response> proof = query.trustsClocks() ? authorise(slot, spec)
                 : propose(Command.repeatable(slot, new Operation.Count()), spec, 0);
-        CompletableFuture<Response> result = proof.thenCompose(response -> switch (response.answer()) {
+        CompletableFuture<Void> ended = new CompletableFuture<>();
+        CompletableFuture<Response> result = cancelledBy(ended, proof).thenCompose(response -> switch (response.answer()) {
             case Answer.Authority authority when authority.remainingNanos() <= 0 ->
-                query(new Request.Query(slot, false, query.operation()), spec);
+                cancelledBy(ended, query(new Request.Query(slot, false, query.operation()), spec));
             case Answer.Authority _, Answer.Value _ -> replica.find(slot) instanceof HeldObject object
-                    ? object.query(query.operation()).thenApply(answer -> new Response(replica.timeMicros(), answer))
+                    ? cancelledBy(ended, object.query(query.operation())).thenApply(answer -> new Response(replica.timeMicros(), answer))
                     : CompletableFuture.completedFuture(redirect());
             default -> proof;
         });
-        // A dependent stage does not pass a cancellation back.
-        CompletableFuture<Response> _ = result.whenComplete((_, _) -> proof.cancel(false));
+        CompletableFuture<Response> _ = result.whenComplete((_, _) -> ended.complete(null));
         return result;
+    }
+
+    /// A dependent stage does not pass a cancellation back. Clients repeat what has timed out, so queries that nobody awaits would pile up.
+    private static <T> CompletableFuture<T> cancelledBy(CompletableFuture<Void> end, CompletableFuture<T> stage) {
+        CompletableFuture<Void> _ = end.thenRun(() -> stage.cancel(false));
+        return stage;
     }
 
     /// Waits until a queue may have an element, or room.

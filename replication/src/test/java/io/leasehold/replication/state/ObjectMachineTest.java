@@ -16,6 +16,7 @@ import io.leasehold.structures.internal.replicated.protocol.Command;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
 import io.leasehold.structures.internal.value.ArrayCodec;
+import io.leasehold.testkit.Await;
 import io.leasehold.testkit.RunSeed;
 import io.leasehold.testsupport.Tier;
 import java.lang.foreign.MemorySegment;
@@ -27,6 +28,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Random;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -180,6 +182,18 @@ final class ObjectMachineTest {
         run(Step.of(Verb.STALL, 0));
         Ledger.STALLED.release();
         assertSuspendedAlone("has not returned");
+    }
+
+    @Test
+    void aChangeThatWaitsForASlowQueryHasNotStalled() {
+        machine.destroy();
+        machine = machine(Duration.ofMillis(500), LEDGER);
+        attach();
+        CompletableFuture<Answer> slow = object().query(ArrayCodec.encode(STEPS, Step.of(Verb.STALL_QUERY, 0)));
+        Await.until(Duration.ofMinutes(1), "the query runs", Ledger.STALLED::hasQueuedThreads);
+        CompletableFuture.delayedExecutor(900, TimeUnit.MILLISECONDS).execute(Ledger.STALLED::release);
+        assertThat(run(Step.of(Verb.MIX, 0))).containsExactly(1L);
+        assertThat(outcome(slow.join())).isEqualTo(0L);
     }
 
     @Test
