@@ -17,7 +17,7 @@ final class RecordedStoreTest {
     @Test
     void recordsKeepTheirBytes() {
         assertThat(Chunks.CHUNK_BYTES).isEqualTo(261_120);
-        assertThat(Content.State.values()).map(Enum::name).containsExactly("OPENED", "SEALED", "CLOSED");
+        assertThat(Content.State.values()).extracting(Enum::name).containsExactly("OPENED", "SEALED", "CLOSED");
         assertThat(String.join("\n", record(Root.class, new Root(ID, 3, List.of(new Root.Branch("k", ID)))),
                 record(Leaf.class, new Leaf("b", ID, 3, true, List.of(new Head("k", ID, 4, "e", 5)))),
                 record(Content.class, new Content("b", "k", Map.of("h", "v"), true, Content.State.SEALED, 3,
