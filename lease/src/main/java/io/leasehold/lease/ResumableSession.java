@@ -122,7 +122,7 @@ final class ResumableSession {
     /// An interrupt of the caller would close the sockets that it connects, and so end the series.
     private SessionCore connectApart() {
         try {
-            return CompletableFuture.supplyAsync(() -> succession.connect(this), Thread.ofVirtual().name("leasehold-resume")::start).join();
+            return CompletableFuture.supplyAsync(() -> succession.resume(this), Thread.ofVirtual().name("leasehold-resume")::start).join();
         } catch (CompletionException e) {
             Throwables.throwIfUnchecked(Objects.requireNonNull(e.getCause()));
             throw e;

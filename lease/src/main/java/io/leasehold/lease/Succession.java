@@ -18,6 +18,7 @@ final class Succession {
     private static final System.Logger LOG = System.getLogger(Succession.class.getName());
     private static final long BACKOFF_MIN_NANOS = 10_000_000;
     private static final long BACKOFF_MAX_NANOS = 1_000_000_000;
+    private static final int RESUME_PART = 4;
 
     private final RdmaDevice device;
     private final Supplier<EndpointAddress> address;
@@ -169,13 +170,30 @@ final class Succession {
         }
     }
 
+    /// Connects in place of an idle session. It retries for as long as a connected session would try to mend a broken connection.
+    SessionCore resume(ResumableSession session) {
+        long deadlineNanos = SystemClock.NANOS.getAsLong() + SystemClock.nanosOf(options.requestTimeout()) / RESUME_PART;
+        for (long backoffNanos = BACKOFF_MIN_NANOS;; backoffNanos = Math.min(BACKOFF_MAX_NANOS, 2 * backoffNanos)) {
+            try {
+                return connect(session);
+            } catch (NodeUnavailableException e) {
+                long leftNanos = deadlineNanos - SystemClock.NANOS.getAsLong();
+                if (leftNanos <= 0 || !pause(Math.min(backoffNanos, leftNanos))) {
+                    throw e;
+                }
+            }
+        }
+    }
+
     /// Connects a further session of the series `session`, wherever the node is now.
-    SessionCore connect(ResumableSession session) {
+    private SessionCore connect(ResumableSession session) {
         EndpointAddress node = address.get();
+        long startNanos = SystemClock.NANOS.getAsLong();
         try {
             return connect(session, node, false);
         } catch (NodeUnavailableException e) {
-            if (node.device() == 0 || node.port() == 0) {
+            boolean wasSilent = SystemClock.NANOS.getAsLong() - startNanos >= SystemClock.nanosOf(options.connectTimeout());
+            if (node.device() == 0 || node.port() == 0 || wasSilent) {
                 throw e;
             }
             // A restarted node has another device at the same port.
@@ -210,7 +228,6 @@ final class Succession {
 
     /// Returns whether to try again.
     private boolean backOff(RuntimeException failure, long nanos) {
-        long deadlineNanos = SystemClock.NANOS.getAsLong() + nanos;
         lock.lock();
         try {
             if (lastFailure == null && !isClosed) {
@@ -218,6 +235,17 @@ final class Succession {
                         failure.getMessage());
             }
             lastFailure = failure;
+            return pause(nanos);
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /// Returns false as soon as the program closes the session.
+    private boolean pause(long nanos) {
+        long deadlineNanos = SystemClock.NANOS.getAsLong() + nanos;
+        lock.lock();
+        try {
             while (!isClosed && deadlineNanos - SystemClock.NANOS.getAsLong() > 0) {
                 awaitChange(deadlineNanos);
             }

@@ -9,6 +9,7 @@ import io.leasehold.rdma.RdmaDevice;
 import io.leasehold.rdma.Rendezvous;
 import io.leasehold.rdma.ResourceCounts;
 import io.leasehold.testkit.Await;
+import io.leasehold.testsupport.Relay;
 import io.leasehold.testsupport.Tier;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -247,6 +248,23 @@ final class IdleSessionsTest {
         assertThat(session.nodes(Placement.anywhere())).endsWith(1);
         assertThatThrownBy(() -> part.allocate(64)).isInstanceOf(NodeUnavailableException.class);
         assertThat(part.whenEnded()).isDone();
+    }
+
+    @Test
+    void aConnectionThatFailsOnceDoesNotEndAnIdleSession() throws Exception {
+        Relay relay = closing(new Relay(nodes[0].address().port()));
+        SessionOptions options = SessionOptions.defaults().withTimeouts(WAIT, WAIT);
+        Cluster fixed = closing(Cluster.parse(relay.address(), options));
+        fixed.setIdleTimeout(IDLE);
+        Session part = closing(Session.connect(closing(RdmaDevice.open(DeviceOptions.soft().withLinks(Link.TCP))), fixed, options)).on(0);
+        awaitSessions(0, 0, 0);
+        relay.cut();
+
+        CompletableFuture<RemoteAddress> allocated = CompletableFuture.supplyAsync(() -> part.allocate(64), Thread.ofVirtual()::start);
+        Await.until(WAIT, "three connections were refused", () -> relay.refusedCount() >= 3 || allocated.isDone());
+        relay.restore();
+
+        assertThat(allocated.get().node()).isZero();
     }
 
     @Test

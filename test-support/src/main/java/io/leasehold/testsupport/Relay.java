@@ -25,6 +25,7 @@ public final class Relay implements AutoCloseable {
     private final Set<Socket> sockets = new HashSet<>();
     private boolean isDown;
     private boolean isHeld;
+    private int refusedCount;
 
     /// Starts to forward a free port to `target`.
     public Relay(int target) throws IOException {
@@ -49,6 +50,11 @@ public final class Relay implements AutoCloseable {
         isDown = true;
         sockets.forEach(Relay::close);
         sockets.clear();
+    }
+
+    /// How many new connections it has closed while it was cut.
+    public synchronized int refusedCount() {
+        return refusedCount;
     }
 
     /// Delays all bytes, and the news of closed connections, until [#restore()].
@@ -80,6 +86,7 @@ public final class Relay implements AutoCloseable {
 
     private synchronized void connect(Socket near, Socket far) {
         if (isDown) {
+            refusedCount++;
             close(near);
             close(far);
             return;
