@@ -94,8 +94,8 @@ public final class Instance<S, O, R> {
         AtomicBoolean isBlocked = new AtomicBoolean(true);
         return workers.supervise(() -> {
             lock.writeLock().lock();
-            isBlocked.set(false);
             try {
+                isBlocked.set(false);
                 return applyLocked(requests, roomBytes);
             } catch (Exception | Error e) {
                 // This comes before the unlock, so no query sees what the failure has left.
