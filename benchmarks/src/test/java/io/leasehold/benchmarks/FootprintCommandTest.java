@@ -5,10 +5,12 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.leasehold.benchmarks.subject.Peer;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 final class FootprintCommandTest {
     @Test
+    @Tag("long")
     void overwritesIdleConsumersAndGrowthAreMeasured() throws Exception {
         assertThat(BenchProcess.run("footprint", "--figures", "overwrites,idle", "--node-mib", "8", "--turnovers", "1",
                 "--idle-seconds", "1", "--wake-ups", "3", "--grow", "300"))

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -29,6 +30,7 @@ final class PeersCommandTest {
     }
 
     @Test
+    @Tag("long")
     void comparesWithAPeer(@TempDir Path directory) throws Exception {
         assertThat(Bench.commandLine().execute("peers", "--turn", "40", "--rounds", "1", "--warm-up", "0", "--peers", "redis_jedis",
                 "--entries", "1000", "--mixes", "B",
@@ -42,6 +44,7 @@ final class PeersCommandTest {
     /// Stopped in order as by Ctrl-C, or killed: either way no server is left.
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag("long")
     void serversStop_whenItIsStopped(boolean isKilled, @TempDir Path directory, @TempDir Path temporary) throws Exception {
         Process bench = Jvm.of(Bench.class).shortLived().options("-Djava.io.tmpdir=" + temporary)
                 .arguments("peers", "--turn", "60000", "--peers", "REDIS_JEDIS", "--entries", "1000", "--no-queues",

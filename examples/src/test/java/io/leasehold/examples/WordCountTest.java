@@ -105,8 +105,9 @@ final class WordCountTest {
         }
     }
 
-    /// In the long tier twice in a row, on the same nodes and the same memcached.
+    /// Twice in a row, on the same nodes and the same memcached.
     @Test
+    @Tag("long")
     void totalsAreRight_threeNodesOfACluster() throws Exception {
         String text = beginningOfBook(FEWER_LINES);
         NodeOptions options = NodeOptions.ofMemory(64 << 20);
@@ -127,7 +128,7 @@ final class WordCountTest {
                     cluster.await(3, Duration.ofSeconds(30));
                 }
                 board.publish("node/0", nodes.getLast().address().toString().getBytes(StandardCharsets.UTF_8));
-                for (String run : Tier.of(List.of("first"), List.of("first", "second"))) {
+                for (String run : List.of("first", "second")) {
                     Process demo = start(List.of("-Dleasehold.cluster.run=" + run), "--conf", conf.toString(), text);
                     assertThat(output(demo)).contains("Every count equals").containsPattern("node 0 has [1-9][0-9,]+ KiB")
                             .containsPattern("node 1 has [1-9][0-9,]+ KiB").containsPattern("node 2 has [1-9][0-9,]+ KiB")
@@ -245,6 +246,7 @@ final class WordCountTest {
     }
 
     @Test
+    @Tag("long")
     void childrenEnd_parentKilled() throws Exception {
         Process demo = start(beginningOfBook(BOOK_LINES));
         List<ProcessHandle> children =

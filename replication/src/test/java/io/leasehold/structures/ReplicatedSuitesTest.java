@@ -16,6 +16,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Guava's suites on structures with three replicas.
+@Tag("long")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class ReplicatedSuitesTest {
     private TestCluster cluster;
@@ -37,19 +38,16 @@ final class ReplicatedSuitesTest {
                 settings.apply(client.map(name, Codec.UTF_8, Codec.UTF_8).timeout(TestCluster.LONG).replicas(3)).open()));
     }
 
-    @Tag("long")
     @TestFactory
     List<DynamicNode> map() {
         return map("map", UnaryOperator.identity());
     }
 
-    @Tag("long")
     @TestFactory
     List<DynamicNode> partitionedMap() {
         return map("partitioned", map -> map.partitions(3));
     }
 
-    @Tag("long")
     @TestFactory
     List<DynamicNode> mapThatIsReadThroughTheLog() {
         return map("logged", MapBuilder::readsThroughLog);
@@ -61,7 +59,6 @@ final class ReplicatedSuitesTest {
                 client.queue("queue", Codec.UTF_8).timeout(TestCluster.LONG).capacity(16).replicas(3).open()));
     }
 
-    @Tag("long")
     @TestFactory
     List<DynamicNode> acknowledgedQueue() {
         return GuavaSuites.of(RemoteQueueGuavaTest.suite("acknowledged",

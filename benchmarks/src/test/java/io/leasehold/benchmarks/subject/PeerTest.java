@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -33,6 +34,7 @@ final class PeerTest {
 
     @ParameterizedTest
     @EnumSource(Peer.class)
+    @Tag("long")
     void peerDoesWhatItIsAskedTo(Peer peer) throws Exception {
         Optional<String> obstacle = peer.obstacle();
         assumeTrue(obstacle.isEmpty(), obstacle::get);

@@ -30,6 +30,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import javax.imageio.ImageIO;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -50,6 +51,7 @@ final class FaasTest {
     }
 
     @Test
+    @Tag("long")
     void thumbnailIsTheOneThatOneProcessMakes_andAFunctionThatTriesAnythingElseIsRefused() throws Exception {
         Path picture = Files.write(directory.resolve("picture.png"), Faas.drawn());
         Path thumbnail = directory.resolve("thumbnail.png");
@@ -145,6 +147,7 @@ final class FaasTest {
     }
 
     @Test
+    @Tag("long")
     void saysWhatIsWrong() throws Exception {
         Path text = Files.writeString(directory.resolve("text"), "no picture");
         for (Map.Entry<List<String>, String> wrong : Map.of(List.of("--nonsense"), "unknown option --nonsense", List.of("no-such-file"),

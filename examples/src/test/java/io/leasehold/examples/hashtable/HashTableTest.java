@@ -40,12 +40,12 @@ final class HashTableTest {
         assertThat(exitCode(run)).isZero();
     }
 
-    /// Two hosts, on one, twice on the same node.
+    /// Two hosts, on one; in the long tier twice on the same node.
     @Test
     void contentsAreWhatTheyMustBe_twoHosts() throws Exception {
         NodeOptions options = NodeOptions.ofMemory(128 << 20);
         try (MemoryNode node = MemoryNode.start(options.withDevice(options.device().withAddress("127.0.0.1", 0)))) {
-            for (String name : List.of("first", "second")) {
+            for (String name : Tier.of(List.of("first"), List.of("first", "second"))) {
                 List<Process> hosts = new ArrayList<>();
                 for (String host : List.of("1", "2")) {
                     hosts.add(start("--node", node.address().toString(), "--hosts", "2", "--host", host, "--run", name, "--processes", "1",

@@ -9,6 +9,10 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -24,17 +28,24 @@ final class LintTest {
     Path scratch;
 
     @Test
-    void newFilesHaveNoFindings() throws IOException {
+    void newFilesHaveNoFindings() throws Exception {
         List<String> present = Project.files(Project.ROOT, ".java").stream().map(file -> Project.ROOT.relativize(file).toString()).toList();
         List<SourceFile> files = Exemptions.newFiles(Exemptions.listed(), present);
         assertThat(files).as("new files").anyMatch(file -> file.path().endsWith("LintTest.java"));
-        List<String> findings = new ArrayList<>();
+        List<Callable<List<String>>> compilations = new ArrayList<>();
         for (Path module : files.stream().map(SourceFile::module).distinct().toList()) {
             Map<Boolean, List<Path>> byMain = files.stream().filter(file -> file.module().equals(module)).collect(Collectors.partitioningBy(
                     SourceFile::isMain, Collectors.mapping(file -> Project.ROOT.resolve(file.path()), Collectors.toList())));
             String classPath = testClassPath(module);
-            findings.addAll(lint(byMain.get(true), classPath, MAIN_CHECKS));
-            findings.addAll(lint(byMain.get(false), classPath, TEST_CHECKS));
+            compilations.add(() -> lint(byMain.get(true), classPath, MAIN_CHECKS));
+            compilations.add(() -> lint(byMain.get(false), classPath, TEST_CHECKS));
+        }
+        List<String> findings = new ArrayList<>();
+        // This module is built last, so a second core has nothing else to do.
+        try (ExecutorService threads = Executors.newFixedThreadPool(2)) {
+            for (Future<List<String>> done : threads.invokeAll(compilations)) {
+                findings.addAll(done.get());
+            }
         }
         assertThat(findings).isEmpty();
     }

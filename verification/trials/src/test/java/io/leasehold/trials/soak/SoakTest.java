@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 import javax.xml.parsers.DocumentBuilderFactory;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -44,6 +45,7 @@ final class SoakTest {
     }
 
     @Test
+    @Tag("long")
     void aLostAcknowledgedWriteIsFound(@TempDir Path directory) throws Exception {
         // The run ends with its first finding, long before the last disturbance.
         List<String> findings = run(400, true, directory).findings();
