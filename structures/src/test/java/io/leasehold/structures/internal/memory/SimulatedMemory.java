@@ -218,7 +218,7 @@ public final class SimulatedMemory implements Memory {
     @Override
     public Exclusive exclusive(long address, long lengthBytes, Duration patience) {
         long deadline = node.schedule.nanos() + patience.toNanos();
-        while (true) {
+        for (int spins = 1;; spins++) {
             step("exclusive", address);
             SimulatedNode.Held held = node.tryExclusive(address, lengthBytes, this);
             if (held != null) {
@@ -227,7 +227,10 @@ public final class SimulatedMemory implements Memory {
             if (node.schedule.nanos() > deadline) {
                 throw new StaleAccess("simulated exclusive range was not free in time", null);
             }
-            Thread.onSpinWait();
+            // Each spin moves the clock, so virtual threads that kept their carriers would time out before the holder could run.
+            if (spins % 1024 == 0) {
+                Thread.yield();
+            }
         }
     }
 
