@@ -23,6 +23,7 @@ import io.leasehold.replication.Ledger.Verb;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.KeyOrder;
 import io.leasehold.structures.Leasehold;
+import io.leasehold.structures.Members;
 import io.leasehold.structures.ObjectBuilder;
 import io.leasehold.structures.ObjectOperationException;
 import io.leasehold.structures.ObjectType;
@@ -189,6 +190,7 @@ final class ObjectsTest {
             assertThatIllegalArgumentException().isThrownBy(client.object("other", LEDGER).replicas(1)::open)
                     .withMessageContaining("the nodes [0] lack the type");
             assertThat(ledger.apply(MIX)).isEqualTo(32);
+            assertThat(Maps.filterValues(TestCluster.replicas(client, GROUP), Members.Replica::hasSuspendedObject)).containsOnlyKeys(0);
             IntStream.range(0, 24).forEach(_ -> filler.put(0, new byte[1 << 20]));
 
             // A new member gets the object by a snapshot, and is the only one left in the end.

@@ -9,6 +9,7 @@ import io.leasehold.structures.internal.replicated.Peers;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
 import io.leasehold.structures.internal.replicated.protocol.Layout;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -20,6 +21,8 @@ import java.util.stream.Collectors;
 ///
 /// Changing the members needs a majority of them, and the policy's consent to WRITE on the named memory `leasehold/members`.
 public final class Members {
+    private static final Duration SUPPORT_TIMEOUT = Duration.ofSeconds(2);
+
     private final ClusterClient client;
 
     /// Where a member is in its life.
@@ -44,7 +47,8 @@ public final class Members {
     /// @param leader the node that the member takes for the leader; -1 if it knows of none
     /// @param lag how many entries it has applied fewer than the most advanced replica that responds
     /// @param voters the nodes that the member takes the group to consist of
-    public record Replica(int group, int leader, long term, long lag, long storedBytes, List<Integer> voters) {
+    /// @param hasSuspendedObject whether the member cannot run one of the group's objects, so that the group's log grows
+    public record Replica(int group, int leader, long term, long lag, long storedBytes, List<Integer> voters, boolean hasSuspendedObject) {
     }
 
     Members(Session session) {
@@ -73,11 +77,13 @@ public final class Members {
                 .map(member -> describe(member, statuses.getOrDefault(member.node(), Optional.empty()), applied)).toList();
     }
 
-    private static Member describe(Layout.Member member, Optional<Answer.Status> status, Map<Integer, Long> applied) {
+    private Member describe(Layout.Member member, Optional<Answer.Status> status, Map<Integer, Long> applied) {
         State state = member.isLeaving() ? State.LEAVING : member.isActive() ? State.ACTIVE : State.ADDED;
+        List<Integer> suspended = status.flatMap(_ -> client.peers().support(member.node(), SUPPORT_TIMEOUT))
+                .map(Answer.Support::suspendedGroups).orElse(List.of());
         List<Replica> replicas = status.stream().flatMap(known -> known.replicas().stream()).map(one -> new Replica(one.group(),
-                one.leader(), one.term(), applied.getOrDefault(one.group(), 0L) - one.applied(), one.storedBytes(), one.voters()))
-                .toList();
+                one.leader(), one.term(), applied.getOrDefault(one.group(), 0L) - one.applied(), one.storedBytes(), one.voters(),
+                suspended.contains(one.group()))).toList();
         return new Member(member.node(), member.address(), state, status.isPresent(), status.map(Answer.Status::roomBytes).orElse(0L),
                 replicas);
     }

@@ -116,6 +116,7 @@ final class NodeCommandTest {
             Await.until(LONG, "the page has the map", () -> get(node, "/").contains("<td>kept</td>"));
             assertThat(get(node, "/")).contains("<td>active</td>", "<td>catalogue</td>").doesNotContain("class=\"trouble\"");
             checkMetrics(node, "leasehold_replica_leader{group=\"0\",node=\"0\"} 1");
+            checkMetrics(node, "leasehold_replica_suspended{group=\"0\",node=\"0\"} 0");
             node.process().toHandle().destroy();
             assertThat(node.process().waitFor()).isEqualTo(ENDED_BY_SIGTERM);
         }

@@ -81,6 +81,7 @@ public final class MonitorServer implements NodeMonitor {
         gauge("term", "the term of the group, which grows with each election", Members.Replica::term);
         gauge("lag.entries", "how many entries fewer this replica has applied than the furthest", Members.Replica::lag);
         gauge("stored.bytes", "what the structures of this replica store", Members.Replica::storedBytes);
+        gauge("suspended", "1 if this node has suspended an object of the group", replica -> replica.hasSuspendedObject() ? 1 : 0);
         view.start();
         server.setExecutor(threads);
         server.createContext("/", this::serve);
