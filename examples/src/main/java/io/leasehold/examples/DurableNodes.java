@@ -1,5 +1,6 @@
 package io.leasehold.examples;
 
+import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.Session;
 import io.leasehold.structures.Leasehold;
@@ -15,6 +16,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -38,8 +40,25 @@ public final class DurableNodes implements AutoCloseable {
         Runtime.getRuntime().addShutdownHook(new Thread(this::close, "durable nodes"));
     }
 
+    /// Runs an example whose only option is `--node`, prints its lines, and returns the exit status.
+    public static int runExample(String name, List<String> arguments, Function<Leasehold, List<String>> example)
+            throws IOException, InterruptedException {
+        if (!arguments.isEmpty() && (arguments.size() != 2 || !arguments.getFirst().equals("--node"))) {
+            boolean asksForHelp = arguments.equals(List.of("--help"));
+            (asksForHelp ? System.out : System.err).println("usage: leasehold example " + name + " [--node HOST:PORT,...]");
+            return asksForHelp ? 0 : 2;
+        }
+        try {
+            withClient(arguments.isEmpty() ? "" : arguments.getLast(), client -> example.apply(client).forEach(System.out::println));
+            return 0;
+        } catch (LeaseException | IllegalArgumentException | CompletionException e) {
+            System.err.println(name + ": " + e.getMessage());
+            return 1;
+        }
+    }
+
     /// Runs `work` with a client of the nodes at `addresses`, or of three new nodes if that is empty.
-    public static void withClient(String addresses, Consumer<Leasehold> work) throws IOException, InterruptedException {
+    private static void withClient(String addresses, Consumer<Leasehold> work) throws IOException, InterruptedException {
         if (!addresses.isEmpty()) {
             try (Leasehold client = Leasehold.connect(addresses)) {
                 work.accept(client);

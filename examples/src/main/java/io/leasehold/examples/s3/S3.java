@@ -96,6 +96,7 @@ public final class S3 implements Callable<Integer> {
     private void serve() throws IOException {
         require(port >= 0 && port <= 65_535, "--port is from 0 to 65535");
         require(abandonAfterSeconds > 0, "--abandon-after is at least 1");
+        require(!name.isEmpty(), "--store needs a name");
         require(replicas >= 0, "--replicas cannot be negative");
         require(replicas == 0 || !nodes.isEmpty(), "--replicas needs durable nodes; start them with --data, and name them with --node");
         require(memory.isEmpty() || nodes.isEmpty(), "--memory is for the embedded node, which --node replaces");

@@ -19,11 +19,7 @@ public final class Votes {
 
     /// Runs it on three new nodes, or with `--node ADDRESSES` on durable nodes that have this package.
     public static void main(String[] arguments) throws IOException, InterruptedException {
-        if (arguments.length != 0 && (arguments.length != 2 || !arguments[0].equals("--node"))) {
-            System.err.println("usage: leasehold example votes [--node HOST:PORT,...]");
-            System.exit(2);
-        }
-        DurableNodes.withClient(arguments.length == 0 ? "" : arguments[1], client -> run(client).forEach(System.out::println));
+        System.exit(DurableNodes.runExample("votes", List.of(arguments), Votes::run));
     }
 
     static List<String> run(Leasehold client) {
