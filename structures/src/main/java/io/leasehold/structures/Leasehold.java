@@ -10,6 +10,7 @@ import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.rdma.Tls;
+import io.leasehold.structures.internal.arena.NamedStore;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
 import io.leasehold.structures.internal.sorted.SortedMapType;
 import java.nio.file.Path;
@@ -198,6 +199,8 @@ public final class Leasehold implements AutoCloseable {
             case MEMORY -> {
                 if (structure.replicas() > 0) {
                     destroyMemory(name);
+                } else if (NamedStore.isArena(session.successor(MapOptions.defaults().timeout()), name, structure.capacity())) {
+                    RemoteArena.destroy(session, name);
                 } else {
                     session.successor(MapOptions.defaults().timeout()).freeNamed(name);
                 }

@@ -5,12 +5,14 @@ import com.google.common.io.Closer;
 import com.google.common.math.LongMath;
 import io.leasehold.lease.Session;
 import io.leasehold.structures.internal.arena.FaultHandler;
+import io.leasehold.structures.internal.arena.NamedStore;
 import io.leasehold.structures.internal.arena.PagedMemory;
 import io.leasehold.structures.internal.arena.Pages;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.foreign.MemorySegment;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /// A heap of up to 64 GiB in the memory of one or more nodes, behind a bounded local cache of pages. Thread-safe.
@@ -223,6 +225,11 @@ public final class RemoteArena implements AutoCloseable {
     /// The arena's counters. This asks no node.
     public ArenaCounts counts() {
         return new ArenaCounts(memory.counts());
+    }
+
+    /// The name of the arena that would keep a part in the named memory `memory`, for tools that copy named memory.
+    public static Optional<String> ownerOfPart(String memory) {
+        return NamedStore.ownerOf(memory);
     }
 
     boolean isClosed() {

@@ -1,5 +1,6 @@
 package io.leasehold.tools;
 
+import com.google.common.base.Joiner;
 import com.google.common.base.Preconditions;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.OutcomeUnknownException;
@@ -47,7 +48,8 @@ final class Client {
     }
 
     static StructureInfo requireKind(StructureInfo found, StructureInfo.Kind... kinds) {
-        Preconditions.checkArgument(List.of(kinds).contains(found.kind()), "this command is for a %s, and not for the %s", kinds[0], found);
+        Preconditions.checkArgument(List.of(kinds).contains(found.kind()), "this command is for a %s, and not for the %s",
+                Joiner.on(" or ").join(kinds), found);
         return found;
     }
 

@@ -5,8 +5,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.KeyOrder;
 import io.leasehold.structures.Leasehold;
+import io.leasehold.structures.RemoteArena;
+import io.leasehold.structures.StructureInfo.Kind;
+import io.leasehold.tools.dump.DumpWriter;
+import io.leasehold.tools.dump.Item;
 import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -16,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// The commands on sorted maps, at a node in another process.
+/// The commands on sorted maps and arenas, at a node in another process.
 @Tag("long")
 @Timeout(120)
 final class ObjectCommandsTest {
@@ -35,6 +43,40 @@ final class ObjectCommandsTest {
             assertThat(client.list()).isEmpty();
             shell.ok("restore", dump);
             assertThat(client.sortedMap("scores", KeyOrder.LONG, Codec.UTF_8).open()).containsExactlyEntriesOf(new TreeMap<>(scores));
+        }
+    }
+
+    @Test
+    void anArenaIsDestroyedWhole_andRestoredWithoutReplicas(@TempDir Path root) throws IOException {
+        try (Shell.Node node = Shell.Node.start("--data", root.resolve("data")); Leasehold client = Leasehold.connect(node.address())) {
+            Shell shell = new Shell(node.address());
+            try (RemoteArena arena = client.arena().named("heap").open()) {
+                arena.setRoot(arena.malloc(8));
+                arena.putLong(arena.root(), 777);
+            }
+            Path dump = root.resolve("all.dump");
+            shell.ok("dump", dump);
+            shell.ok("destroy", "heap");
+            assertThat(client.list()).isEmpty();
+            shell.ok("restore", dump, "--replicas", "1");
+            shell.ok("restore", dump, "--replace");
+            try (RemoteArena arena = client.arena().named("heap").open()) {
+                assertThat(arena.getLong(arena.root())).isEqualTo(777);
+            }
+        }
+    }
+
+    /// Restoring the second would destroy the first.
+    @Test
+    void aDumpWithReplicatedAndPlainMemoryOfOneNameIsRefused(@TempDir Path root) throws IOException {
+        Path dump = root.resolve("twice.dump");
+        try (OutputStream out = Files.newOutputStream(dump)) {
+            DumpWriter writer = new DumpWriter(out);
+            List.of(1, 0).forEach(replicas -> writer.write(new Item.Structure(Kind.MEMORY, "m", List.of(), 8, Duration.ZERO, replicas, 1)));
+            writer.finish();
+        }
+        try (Shell.Node node = Shell.Node.start("--data", root.resolve("data"))) {
+            new Shell(node.address()).fails(2, "would have the name 'm'", "restore", dump, "--replace");
         }
     }
 }

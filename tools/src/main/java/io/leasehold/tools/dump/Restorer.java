@@ -14,6 +14,7 @@ import io.leasehold.structures.MapOptions;
 import io.leasehold.structures.Members;
 import io.leasehold.structures.QueueBuilder;
 import io.leasehold.structures.QueueOptions;
+import io.leasehold.structures.RemoteArena;
 import io.leasehold.structures.RemoteAtomicLong;
 import io.leasehold.structures.RemoteHashMap;
 import io.leasehold.structures.RemoteQueue;
@@ -31,13 +32,16 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// Creates the structures of a dump. It changes nothing unless the whole file is intact, and holds only one batch at a time.
@@ -54,6 +58,7 @@ public final class Restorer {
     private final Optional<Integer> replicas;
     private final boolean replaces;
     private final List<Item> batch = new ArrayList<>();
+    private final Set<Item.Structure> ofArenas = new HashSet<>();
     private long batchBytes;
     private Item.@Nullable Structure current;
     private @Nullable Target target;
@@ -97,6 +102,7 @@ public final class Restorer {
             } catch (IOException e) {
                 throw new IOException(shown + " was not restored, and nothing has changed: " + e.getMessage(), e);
             }
+            findArenas(structures);
             check(structures);
             try {
                 DumpReader.read(Channels.newInputStream(channel.position(0)), this::take);
@@ -111,11 +117,21 @@ public final class Restorer {
         }
     }
 
+    /// An arena finds only unreplicated memory, and would open as a new and empty one otherwise.
+    private void findArenas(List<Item.Structure> structures) {
+        Map<String, Item.Structure> memories = structures.stream().filter(one -> one.kind() == Kind.MEMORY && one.replicas() == 0)
+                .collect(Collectors.toMap(Item.Structure::name, one -> one, (first, _) -> first));
+        memories.forEach((name, part) -> RemoteArena.ownerOfPart(name).map(memories::get)
+                .ifPresent(header -> ofArenas.addAll(List.of(header, part))));
+    }
+
     private int replicasOf(Item.Structure structure) {
-        return replicas.orElse(structure.replicas());
+        return ofArenas.contains(structure) ? 0 : replicas.orElse(structure.replicas());
     }
 
     private void check(List<Item.Structure> structures) {
+        // A look-up waits for a cluster that is still forming, which the list of members does not.
+        structures.stream().findFirst().ifPresent(this::rivalOf);
         long durable = !client.session().isDurable() ? 0
                 : client.members().list().stream().filter(member -> member.state() == Members.State.ACTIVE).count();
         for (Item.Structure structure : structures) {
@@ -131,8 +147,13 @@ public final class Restorer {
             }
         }
         // Volatile memory has names of its own, and replicated memory shares those of the structures.
-        Preconditions.checkArgument(structures.stream().map(one -> List.of(one.name(), isPlainMemory(one))).distinct().count()
-                == structures.size(), "two structures of the dump would have the same name");
+        Set<String> replicated = structures.stream().filter(one -> replicasOf(one) > 0).map(Item.Structure::name)
+                .collect(Collectors.toSet());
+        Set<List<Object>> seen = new HashSet<>();
+        for (Item.Structure one : structures) {
+            Preconditions.checkArgument(seen.add(List.of(one.name(), isPlainMemory(one) && !replicated.contains(one.name()))),
+                    "two structures of the dump would have the name '%s'", one.name());
+        }
     }
 
     private boolean isPlainMemory(Item.Structure structure) {
@@ -151,7 +172,7 @@ public final class Restorer {
             finishTarget();
             current = structure;
             if (replaces) {
-                rivalOf(structure).ifPresent(client::destroy);
+                rivalOf(structure).ifPresent(this::destroy);
             }
             target = open(structure, replicasOf(structure));
             return;
@@ -160,6 +181,15 @@ public final class Restorer {
         batchBytes += item instanceof Item.Entry entry ? entry.key().length + entry.value().length : ((Item.Bytes) item).bytes().length;
         if (batch.size() == BATCH_ITEMS || batchBytes >= BATCH_BYTES) {
             flush();
+        }
+    }
+
+    /// Destroying a whole arena would also free those of its parts that this restore has made already.
+    private void destroy(StructureInfo rival) {
+        if (rival.kind() == Kind.MEMORY && rival.replicas() == 0) {
+            client.session().successor(TIMEOUT).freeNamed(rival.name());
+        } else {
+            client.destroy(rival);
         }
     }
 

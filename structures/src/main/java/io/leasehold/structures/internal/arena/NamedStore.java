@@ -14,11 +14,12 @@ import java.util.Arrays;
 import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -27,6 +28,7 @@ import org.jspecify.annotations.Nullable;
 public final class NamedStore implements Store {
     private static final System.Logger LOG = System.getLogger(NamedStore.class.getName());
     private static final int RESERVE_BYTES_MIN = 32 << 10;
+    private static final Pattern PART = Pattern.compile("(?s)(.+)/(cluster-)?part-[0-9a-f]{16}");
 
     private final Nodes nodes;
     private final String name;
@@ -53,6 +55,26 @@ public final class NamedStore implements Store {
     /// Becomes the owner of the arena `name`, and creates it if there is none.
     public static NamedStore open(Nodes nodes, String name, RandomGenerator random) {
         return new NamedStore(nodes, name, nodes.retry(() -> nodes.all().openOrCreate(name, Ownership.HEADER_BYTES)), random);
+    }
+
+    /// The arena that would have a part of this name.
+    public static Optional<String> ownerOf(String memory) {
+        Matcher part = PART.matcher(memory);
+        return part.matches() ? Optional.of(part.group(1)) : Optional.empty();
+    }
+
+    /// Whether named memory of this length has parts, and is thus the header of an arena.
+    public static boolean isArena(Session session, String name, long lengthBytes) {
+        return lengthBytes == Ownership.HEADER_BYTES && session.nodes().stream().anyMatch(node -> hasPart(session, node, name));
+    }
+
+    private static boolean hasPart(Session session, int node, String name) {
+        try {
+            return session.on(node).names().stream().anyMatch(entry -> ownerOf(entry.name()).equals(Optional.of(name)));
+        } catch (NodeUnavailableException | UnsupportedOperationException _) {
+            // Other memory must be freed although a node is away, or too old to list its names.
+            return false;
+        }
     }
 
     /// Frees an arena that nobody has open, even if it is damaged or has lost parts.
@@ -84,11 +106,11 @@ public final class NamedStore implements Store {
 
     /// Reclaims what an earlier owner allocated and did not commit, or failed to free.
     private void freePartsExcept(Set<String> kept) {
-        Predicate<String> isPart = Pattern.compile(Pattern.quote(prefix) + "[0-9a-f]{16}").asMatchPredicate();
         for (int node : nodes.retry(nodes::all).nodes()) {
             try {
                 List<String> garbage = nodes.at(node).names().stream().map(NameEntry::name)
-                        .filter(part -> isPart.test(part) && !kept.contains(part)).toList();
+                        .filter(part -> part.startsWith(prefix) && ownerOf(part).equals(Optional.of(name))
+                                && !kept.contains(part)).toList();
                 if (!garbage.isEmpty()) {
                     // This comes after the listing, so the list has no part of a later owner.
                     nodes.retry(ownership::verify);
