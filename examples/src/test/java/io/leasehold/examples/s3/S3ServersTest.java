@@ -83,7 +83,8 @@ final class S3ServersTest {
             assertThat(client.send("GET /bucket/" + key).body()).isEqualTo(stored.get(key));
         }
         for (int key = stored.size() - 1; key >= 0; key--) {
-            assertThat(client.send("DELETE /bucket/" + key).outcome()).isEqualTo("204");
+            Reply reply = client.send("DELETE /bucket/" + key);
+            assertThat(reply.outcome()).as("key %d of %d: %s", key, stored.size(), reply.text()).isEqualTo("204");
         }
         assertThat(client.send("PUT /bucket/again", new byte[12 << 20]).outcome()).isEqualTo("200");
     }

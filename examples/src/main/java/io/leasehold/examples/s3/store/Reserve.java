@@ -1,7 +1,9 @@
 package io.leasehold.examples.s3.store;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.lease.CapacityException;
 import io.leasehold.structures.RemoteHashMap;
+import java.time.Duration;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
@@ -11,6 +13,8 @@ final class Reserve {
     /// This key is present while all pieces are.
     private static final int COMPLETE = PIECES;
     private static final byte[] PIECE = new byte[Chunks.CHUNK_BYTES];
+    private static final long PAUSE_MIN_MILLIS = 50;
+    private static final long PAUSE_MAX_MILLIS = 1600;
 
     private final RemoteHashMap<Integer, byte[]> map;
 
@@ -34,7 +38,15 @@ final class Reserve {
             return step.get();
         } catch (CapacityException _) {
             map.removeAll(IntStream.rangeClosed(0, COMPLETE).boxed().toList());
-            return step.get();
         }
+        // The room comes late: a node waits for the leases on it to end, and a leader hears of its followers' room twice a second.
+        for (long pauseMillis = PAUSE_MIN_MILLIS; pauseMillis <= PAUSE_MAX_MILLIS; pauseMillis *= 2) {
+            try {
+                return step.get();
+            } catch (CapacityException _) {
+                Uninterruptibles.sleepUninterruptibly(Duration.ofMillis(pauseMillis));
+            }
+        }
+        return step.get();
     }
 }

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.examples.s3.protocol.S3Exception;
 import io.leasehold.examples.s3.protocol.Source;
+import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.OutcomeUnknownException;
@@ -20,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
@@ -151,6 +153,19 @@ final class StoreFaultsTest {
             assertThat(own.tables.leaves()).isEmpty();
             assertThat(own.tables.chunks()).isEmpty();
         }
+    }
+
+    @Test
+    void aDeletionWaitsForTheRoomOfTheReserve() {
+        put(world.store, "key", "old");
+        AtomicInteger refusals = new AtomicInteger(3);
+        world.server(operation -> {
+            if (refusals.getAndDecrement() > 0) {
+                throw CapacityException.of("injected");
+            }
+            return operation.get();
+        }).delete(name("key"), Precondition.NONE);
+        assertThat(world.get("key")).isEqualTo("absent");
     }
 
     @Test
