@@ -1,6 +1,7 @@
 package io.leasehold.trials.replicated;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.InstanceOfAssertFactories.LONG;
 
 import io.leasehold.testkit.Await;
 import io.leasehold.testsupport.Relay;
@@ -18,9 +19,11 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("long")
 @Timeout(value = 180, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 final class LostResponseTest {
+    private static final int RETRIES_MAX = 1000;
+
     @ParameterizedTest
-    @CsvSource({"NONE, 1", "NO_DEDUPLICATION, 2"})
-    void anIncrementCountsTwice_onlyWithoutDeduplication(Mutant mutant, long expected, @TempDir Path root)
+    @CsvSource({"NONE, 1, 1", "NO_DEDUPLICATION, 2, 1001"})
+    void anIncrementCountsTwice_onlyWithoutDeduplication(Mutant mutant, long least, long most, @TempDir Path root)
             throws IOException, InterruptedException {
         try (Nodes nodes = new Nodes(root, 1, mutant, 1); Relay relay = new Relay(nodes.network().port(0))) {
             nodes.form();
@@ -39,10 +42,13 @@ final class LostResponseTest {
             relay.cut();
             relay.restore();
             nodes.start(0);
-            nodes.child(0).tell("let the retry pass");
+            // On a busy machine, retries time out while the node starts. Without deduplication, each of them may count.
+            for (int retry = 0; retry < RETRIES_MAX; retry++) {
+                nodes.child(0).tell("let a retry pass");
+            }
 
-            assertThat(response).succeedsWithin(Nodes.HANG).isEqualTo(expected);
-            assertThat(observer.get()).isEqualTo(expected);
+            assertThat(response).succeedsWithin(Nodes.HANG, LONG).isBetween(least, most);
+            assertThat(observer.get()).isBetween(least, most);
         }
     }
 }
