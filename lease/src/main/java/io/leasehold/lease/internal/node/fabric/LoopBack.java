@@ -32,6 +32,8 @@ import java.util.function.BiConsumer;
 public final class LoopBack implements AutoCloseable {
     private static final int DOORBELL_MAX = 256;
     private static final int FUTILE_TRIES_MAX = 4;
+    /// A node that starts on a busy machine can wait, whereas a reconnection holds up the control thread and is tried again.
+    private static final Duration START_TIMEOUT = Duration.ofSeconds(30);
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(1);
 
     private static final System.Logger LOG = System.getLogger(LoopBack.class.getName());
@@ -66,7 +68,7 @@ public final class LoopBack implements AutoCloseable {
             far = domain.createQueuePair(options);
             opened.push(() -> far.close());
             batch = near.newSendBatch();
-            connect();
+            connect(START_TIMEOUT);
         } catch (RuntimeException | Error e) {
             close();
             throw e;
@@ -78,13 +80,13 @@ public final class LoopBack implements AutoCloseable {
         return domain;
     }
 
-    private void connect() {
+    private void connect(Duration timeout) {
         near.toInit();
         far.toInit();
         near.toReadyToReceive(far.address());
         far.toReadyToReceive(near.address());
-        near.toReadyToSend(CONNECT_TIMEOUT);
-        far.toReadyToSend(CONNECT_TIMEOUT);
+        near.toReadyToSend(timeout);
+        far.toReadyToSend(timeout);
     }
 
     /// Carries out all swaps and waits for what they observed.
@@ -176,7 +178,7 @@ public final class LoopBack implements AutoCloseable {
         far = domain.createQueuePair(options);
         batch = near.newSendBatch();
         try {
-            connect();
+            connect(CONNECT_TIMEOUT);
             return true;
         } catch (RdmaException e) {
             LOG.log(Level.WARNING, "the node's device could not be connected to itself; it is tried again", e);
