@@ -1,6 +1,7 @@
 package io.leasehold.lease;
 
 import com.google.common.net.InetAddresses;
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.rdma.MemcachedConf;
 import io.leasehold.rdma.RdmaException;
 import io.leasehold.rdma.Rendezvous;
@@ -28,6 +29,7 @@ public final class NodeMain {
     private static final int EXIT_TROUBLE = 1;
     private static final int EXIT_USAGE = 2;
     private static final Duration RENDEZVOUS_TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(15);
 
     private NodeMain() {
     }
@@ -36,10 +38,13 @@ public final class NodeMain {
     public static void main(String[] arguments) {
         CountDownLatch asked = new CountDownLatch(1);
         CountDownLatch done = new CountDownLatch(1);
-        // A signal ends the JVM only when this has returned.
+        // A signal ends the JVM only when this has returned, and a hung disk or policy must not prevent that.
         Runtime.getRuntime().addShutdownHook(new Thread(() -> {
             asked.countDown();
-            awaitUninterrupted(done);
+            if (!Uninterruptibles.awaitUninterruptibly(done, STOP_TIMEOUT)) {
+                System.err.println("leasehold node: the node did not stop in order within " + STOP_TIMEOUT.toSeconds()
+                        + " s, and ends now");
+            }
         }, "leasehold-node-shutdown"));
         int status = 1;
         try {

@@ -1,17 +1,19 @@
 package io.leasehold.lease;
 
 import com.google.common.base.Preconditions;
+import com.google.common.collect.Range;
 import io.leasehold.lease.internal.node.memory.PoolSize;
 import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.Tls;
 import io.leasehold.rdma.text.HostPort;
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/// How clients reach a node and which pools it has, beyond its [NodeOptions]. Immutable.
+/// How clients reach a node, which pools it has and when it calls an election, beyond its [NodeOptions]. Immutable.
 public final class NodeSettings {
     /// No TLS and no pools, and clients dial the address at which the node listens.
     public static final NodeSettings DEFAULTS = builder().build();
@@ -19,11 +21,13 @@ public final class NodeSettings {
     private final Tls tls;
     private final @Nullable HostPort advertised;
     private final List<PoolSize> pools;
+    private final Duration electionTimeout;
 
     private NodeSettings(Builder builder) {
         tls = builder.tls;
         advertised = builder.advertised;
         pools = List.copyOf(builder.pools.values());
+        electionTimeout = builder.electionTimeout;
     }
 
     /// Returns a builder with the defaults.
@@ -41,6 +45,11 @@ public final class NodeSettings {
         return PoolSize.sum(pools);
     }
 
+    /// See [Builder#electionTimeout].
+    public Duration electionTimeout() {
+        return electionTimeout;
+    }
+
     List<PoolSize> pools() {
         return pools;
     }
@@ -54,10 +63,12 @@ public final class NodeSettings {
     /// Collects the settings. Not thread-safe.
     public static final class Builder {
         private static final int POOLS_MAX = 64;
+        private static final Range<Duration> ELECTION_TIMEOUTS = Range.closed(Duration.ofMillis(100), Duration.ofSeconds(30));
 
         private final Map<String, PoolSize> pools = new LinkedHashMap<>();
         private Tls tls = Tls.NONE;
         private @Nullable HostPort advertised;
+        private Duration electionTimeout = Duration.ofMillis(500);
 
         private Builder() {
         }
@@ -90,6 +101,16 @@ public final class NodeSettings {
             Preconditions.checkArgument(!pools.containsKey(hint), "pool '%s' is defined twice", hint);
             Preconditions.checkArgument(pools.size() < POOLS_MAX, "a node has at most %s pools", POOLS_MAX);
             pools.put(hint, pool);
+            return this;
+        }
+
+        /// Sets how long a [DurableNode] waits for its leader before it calls an election; 500 ms by default. A fail-over takes about twice
+        /// as long. Give all members the same, at least three times as long as a slow sync of their disks takes.
+        ///
+        /// @param timeout 100 ms to 30 s
+        public Builder electionTimeout(Duration timeout) {
+            Preconditions.checkArgument(ELECTION_TIMEOUTS.contains(timeout), "the election timeout must be from 100ms to 30s");
+            electionTimeout = timeout;
             return this;
         }
 

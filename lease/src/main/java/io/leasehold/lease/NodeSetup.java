@@ -11,6 +11,7 @@ import io.leasehold.rdma.text.TimeSpan;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -35,6 +36,10 @@ record NodeSetup(Map<NodeFlag, String> values) {
     static int count(String text) {
         Preconditions.checkArgument(text.matches("\\d{1,9}"), "%s is no number", text);
         return Integer.parseInt(text);
+    }
+
+    static Duration electionTimeout(String text) {
+        return NodeSettings.builder().electionTimeout(TimeSpan.parse(text)).build().electionTimeout();
     }
 
     /// Applies the limits and terms, and sizes the device for them.
@@ -62,6 +67,7 @@ record NodeSetup(Map<NodeFlag, String> values) {
                     flag.option());
         }
         Optional<?> _ = get(NodeFlag.ADVERTISE, HostPort::parse);
+        Optional<?> _ = get(NodeFlag.ELECTION_TIMEOUT, NodeSetup::electionTimeout);
         Optional<?> _ = http();
         get(NodeFlag.POOLS, NodeSetup::withPools).ifPresent(settings -> PoolSize.checkFit(settings.build().pools(), memoryBytes));
     }
@@ -82,6 +88,7 @@ record NodeSetup(Map<NodeFlag, String> values) {
     NodeSettings settings() {
         NodeSettings.Builder settings = get(NodeFlag.POOLS, NodeSetup::withPools).orElseGet(NodeSettings::builder);
         get(NodeFlag.ADVERTISE, Function.identity()).ifPresent(settings::advertise);
+        get(NodeFlag.ELECTION_TIMEOUT, NodeSetup::electionTimeout).ifPresent(settings::electionTimeout);
         get(NodeFlag.TLS_CERT, Path::of).ifPresent(chain -> {
             Tls.Builder tls = Tls.builder().certificate(chain, get(NodeFlag.TLS_KEY, Path::of).orElse(chain));
             get(NodeFlag.TLS_CA, Path::of).ifPresent(tls::trust);
