@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.leasehold.rdma.internal.tls.Handshake;
 import io.leasehold.rdma.internal.tls.Pem;
-import io.leasehold.rdma.text.WordFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -16,7 +15,6 @@ import java.security.cert.X509Certificate;
 import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import javax.net.ssl.KeyManagerFactory;
@@ -39,7 +37,6 @@ public final class Tls {
     public static final Tls NONE = new Tls(null, null, false, Map.of(), null);
     private static final int TOKEN_BYTES_MIN = 16;
     private static final int PRINCIPAL_BYTES_MAX = 255;
-    private static final String DIGEST_PREFIX = "sha256:";
 
     private final @Nullable SSLContext context;
     private final @Nullable X509Certificate certificate;
@@ -190,16 +187,7 @@ public final class Tls {
         /// digest.
         public Builder acceptTokens(Path file) {
             int before = principals.size();
-            WordFile.read(file, "lines of a principal and a token", words -> {
-                if (words.size() != 2) {
-                    throw new IllegalArgumentException("expected a principal and a token");
-                }
-                if (words.getLast().startsWith(DIGEST_PREFIX)) {
-                    acceptDigest(words.getFirst(), words.getLast().substring(DIGEST_PREFIX.length()).toLowerCase(Locale.ROOT));
-                } else {
-                    acceptToken(words.getFirst(), words.getLast());
-                }
-            });
+            TokenFile.read(file, this::acceptToken, this::acceptDigest);
             if (principals.size() == before) {
                 // The node would admit everybody.
                 throw new IllegalArgumentException(file + " has no token");
