@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.leasehold.rdma.internal.tls.Handshake;
 import io.leasehold.rdma.internal.tls.Pem;
+import io.leasehold.rdma.internal.tls.ServerCertificate;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -12,6 +13,7 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
@@ -76,6 +78,11 @@ public final class Tls {
         } catch (SSLException _) {
             return Optional.empty();
         }
+    }
+
+    /// When peers stop accepting the device's own certificate, if it has one.
+    public Optional<Instant> expiry() {
+        return Optional.ofNullable(certificate).map(List::of).map(ServerCertificate::expiry);
     }
 
     /// Whether a listener takes the certificates of its CA as proof.

@@ -10,10 +10,13 @@ import io.leasehold.testsupport.Ports;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.Socket;
+import java.net.SocketException;
+import java.net.SocketTimeoutException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -81,6 +84,39 @@ final class NodeCommandTest {
 
             node.process().toHandle().destroy();
             assertThat(node.process().waitFor()).isEqualTo(ENDED_BY_SIGTERM);
+        }
+    }
+
+    /// Whether the server closes the connection without a response within `millis`; 0 waits for ever.
+    private static boolean isClosed(Socket socket, int millis) throws IOException {
+        try {
+            socket.setSoTimeout(millis);
+            return socket.getInputStream().read() < 0;
+        } catch (SocketTimeoutException _) {
+            return false;
+        } catch (SocketException _) {
+            return true;
+        }
+    }
+
+    @Test
+    void unfinishedRequestsAreLimitedInNumberAndTime() throws Exception {
+        List<Socket> sockets = new ArrayList<>();
+        try (Shell.Node node = Shell.Node.start("--http", 0)) {
+            URI server = URI.create(node.http());
+            for (int i = 0; i <= 64; i++) {
+                sockets.add(new Socket(server.getHost(), server.getPort()));
+                sockets.getLast().getOutputStream().write((i < 64 ? "GET /hea" : "GET /health HTTP/1.0\r\n\r\n").getBytes(UTF_8));
+            }
+            assertThat(isClosed(sockets.getLast(), 0) || isClosed(sockets.getFirst(), 1)).as("the last needs another's place").isTrue();
+            for (Socket unfinished : sockets.subList(0, 64)) {
+                assertThat(isClosed(unfinished, 0)).isTrue();
+            }
+            assertThat(get(node, "/health")).endsWith("ok\n");
+        } finally {
+            for (Socket socket : sockets) {
+                socket.close();
+            }
         }
     }
 
@@ -160,6 +196,7 @@ final class NodeCommandTest {
             get.environment().put("LEASEHOLD_TOKEN", secret);
             assertThat(get.start().getInputStream()).hasContent("v");
             assertThat(get(node, "/")).contains("<td>m</td>");
+            checkMetrics(node, "leasehold_node_certificate_daysleft{node=\"0\"} 1.");
         }
     }
 }

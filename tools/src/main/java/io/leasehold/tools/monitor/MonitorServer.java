@@ -15,6 +15,7 @@ import io.leasehold.lease.NodeSettings;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.Members;
+import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.binder.jvm.JvmMemoryMetrics;
@@ -38,6 +39,10 @@ public final class MonitorServer implements NodeMonitor {
     private static final String TEXT = "text/plain; charset=utf-8";
     /// The page has no script, and loads nothing.
     private static final String CONTENT_POLICY = "default-src 'none'; style-src 'unsafe-inline'; img-src data:; frame-ancestors 'none'";
+    /// The JDK limits none of these by itself, and the node needs its descriptors for sessions and logs. Times are in seconds.
+    private static final Map<String, String> LIMITS = Map.of("jdk.httpserver.maxConnections", "64",
+            "sun.net.httpserver.maxIdleConnections", "16", "sun.net.httpserver.maxReqTime", "5", "sun.net.httpserver.maxRspTime", "60",
+            "sun.net.httpserver.maxReqHeaderSize", "32768");
 
     private final HttpServer server;
     private final NodeView view;
@@ -56,8 +61,11 @@ public final class MonitorServer implements NodeMonitor {
             Leasehold client = Leasehold.builder().nodes(node.address().toString()).tls(settings.tls()).options(SessionOptions.defaults()
                     .withDevice(options.device().withAddress(options.device().host(), 0)).withSpareQueuePairs(1)
                     .withPrincipal(AccessPolicy.NODE_PRINCIPAL)).connect();
+            // The JDK reads them when it makes its first server.
+            LIMITS.forEach(System.getProperties()::putIfAbsent);
             try {
-                return new MonitorServer(HttpServer.create(address, 0), new NodeView(node, client, InstantSource.system())).start();
+                return new MonitorServer(HttpServer.create(address, 0), new NodeView(node, settings.tls(), client, InstantSource.system()))
+                        .start();
             } catch (IOException e) {
                 client.close();
                 throw new UncheckedIOException("--http cannot listen at " + address.getHostString() + ":" + address.getPort() + ": "
@@ -82,6 +90,12 @@ public final class MonitorServer implements NodeMonitor {
         gauge("lag.entries", "how many entries fewer this replica has applied than the furthest", Members.Replica::lag);
         gauge("stored.bytes", "what the structures of this replica store", Members.Replica::storedBytes);
         gauge("suspended", "1 if this node has suspended an object of the group", replica -> replica.hasSuspendedObject() ? 1 : 0);
+        if (view.certificateDaysLeft().isPresent()) {
+            // Prometheus's lint takes a separate word "days" for a unit, and allows only seconds.
+            Gauge.builder("leasehold.node.certificate.daysleft", () -> view.certificateDaysLeft().orElseThrow())
+                    .description("days until the node's certificate expires").tag("node", String.valueOf(view.node().number()))
+                    .register(registry);
+        }
         view.start();
         server.setExecutor(threads);
         server.createContext("/", this::serve);

@@ -5,6 +5,7 @@ import com.google.common.collect.EvictingQueue;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NodeReport;
+import io.leasehold.rdma.Tls;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.Members;
 import io.leasehold.structures.StructureInfo;
@@ -12,6 +13,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
@@ -27,6 +29,7 @@ final class NodeView implements AutoCloseable {
     private static final int SAMPLES = 720;
 
     private final MemoryNode node;
+    private final Tls tls;
     private final Leasehold client;
     private final InstantSource clock;
     private final Supplier<Result<Members.Member>> members;
@@ -51,8 +54,9 @@ final class NodeView implements AutoCloseable {
     }
 
     /// @param client of `node`, which this closes
-    NodeView(MemoryNode node, Leasehold client, InstantSource clock) {
+    NodeView(MemoryNode node, Tls tls, Leasehold client, InstantSource clock) {
         this.node = node;
+        this.tls = tls;
         this.client = client;
         this.clock = clock;
         members = Suppliers.memoizeWithExpiration(() -> Result.of(() -> isDurable() ? client.members().list() : List.of()), FRESH);
@@ -100,8 +104,18 @@ final class NodeView implements AutoCloseable {
                 .toList();
     }
 
+    /// How many days the node's certificate is still valid, if it has one; negative once it has expired.
+    Optional<Double> certificateDaysLeft() {
+        return tls.expiry().map(expiry -> (double) Duration.between(clock.instant(), expiry).toMillis() / Duration.ofDays(1).toMillis());
+    }
+
     /// Why the node cannot serve; empty if it can.
     String trouble() {
+        // The monitor's own session does not pass through TLS, and would not notice.
+        Optional<Instant> expired = tls.expiry().filter(clock.instant()::isAfter);
+        if (expired.isPresent()) {
+            return "the node's certificate expired at " + expired.get();
+        }
         String failure = now().failure;
         if (!failure.isEmpty() || !isDurable()) {
             return failure;
