@@ -8,8 +8,11 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.ObjIntConsumer;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /// Reads files of up to 1 MiB whose lines are words, such as settings, tokens and policies.
 ///
@@ -21,6 +24,7 @@ public final class WordFile {
     private static final String BLANK = "\\s\\h\\uFEFF";
     private static final Pattern WORD = Pattern.compile("[" + BLANK + "]*+(?:(?:#.*)?\\z|((?:\"[^\"]*+\"|[^\"" + BLANK + "]++)++))",
             Pattern.DOTALL);
+    private static final Pattern OTHER_COMMENT = Pattern.compile("[" + BLANK + "]*+(;|//)");
     private static final Pattern NOT_TEXT = Pattern.compile("[\\p{Cc}\\uFFFD]");
     /// Editors put them for straight ones, and they would silently become part of two names.
     private static final Pattern CURLY_QUOTE = Pattern.compile("[\\u201C-\\u201E]");
@@ -48,13 +52,24 @@ public final class WordFile {
     /// @param expected as for [#text]
     /// @throws IllegalArgumentException with file and line, if a line is malformed or `parser` throws one
     public static void read(Path file, String expected, Consumer<List<String>> parser) {
+        read(file, expected, _ -> false, (words, _) -> parser.accept(words.stream().map(Word::text)
+                .collect(Collectors.toCollection(ArrayList::new))));
+    }
+
+    /// As [#read], for a parser that refuses ambiguous words. It also gets the number of the line, from 1. A line that begins with `;` or
+    /// `//` is a comment too, since whoever withdraws a right in this way must not be left with it.
+    public static void readWords(Path file, String expected, ObjIntConsumer<List<Word>> parser) {
+        read(file, expected, line -> OTHER_COMMENT.matcher(line).lookingAt(), parser);
+    }
+
+    private static void read(Path file, String expected, Predicate<String> isComment, ObjIntConsumer<List<Word>> parser) {
         int number = 0;
         for (String line : text(file, expected).lines().toList()) {
             number++;
             try {
-                List<String> words = words(line);
+                List<Word> words = isComment.test(line) ? List.of() : words(line);
                 if (!words.isEmpty()) {
-                    parser.accept(words);
+                    parser.accept(words, number);
                 }
             } catch (IllegalArgumentException e) {
                 throw new IllegalArgumentException(file + ", line " + number + ": " + e.getMessage(), e);
@@ -62,8 +77,8 @@ public final class WordFile {
         }
     }
 
-    private static List<String> words(String line) {
-        List<String> words = new ArrayList<>();
+    private static List<Word> words(String line) {
+        List<Word> words = new ArrayList<>();
         for (Matcher next = WORD.matcher(line); next.lookingAt(); next.region(next.end(), line.length())) {
             String word = next.group(1);
             if (word == null) {
@@ -75,7 +90,7 @@ public final class WordFile {
             if (CURLY_QUOTE.matcher(word).lookingAt()) {
                 throw new IllegalArgumentException("a word begins with a curly quote; write a straight one");
             }
-            words.add(word.replace("\"", ""));
+            words.add(new Word(words.size() + 1, line.substring(next.start(), next.start(1)), word));
         }
         throw new IllegalArgumentException("a double quote is not closed");
     }
