@@ -3,14 +3,20 @@ package io.leasehold.lease;
 import com.google.common.base.Preconditions;
 import com.google.common.base.Splitter;
 import io.leasehold.rdma.text.ByteSize;
+import io.leasehold.rdma.text.Word;
 import io.leasehold.rdma.text.WordFile;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /// The policy that a file states. It refuses whatever no line allows. Immutable.
@@ -25,6 +31,8 @@ import java.util.stream.Stream;
 /// `read` opens, reads and lists. `write` also creates and changes. `admin` also destroys, and on `leasehold/members` it changes the
 /// members of a cluster. In a name, `*` stands for any text; as a principal, it stands for all. A principal has the rights of all lines
 /// that match it, and its own quota, or else that of `*`. [AccessPolicy#NODE_PRINCIPAL] needs no line.
+///
+/// A name that could be meant as something else, such as a second level, a comment or an exception, needs double quotes.
 public final class PolicyFile implements AccessPolicy {
     private static final String ANY = "*";
     private static final String RESERVED_PREFIX = "leasehold/";
@@ -60,21 +68,51 @@ public final class PolicyFile implements AccessPolicy {
 
     /// Reads a file of up to 1 MiB.
     ///
-    /// @throws IllegalArgumentException with file and line, if it is malformed
+    /// @throws IllegalArgumentException with file and line, if it is malformed or ambiguous
     /// @throws java.io.UncheckedIOException if it cannot be read
     public static PolicyFile read(Path file) {
         PolicyFile policy = new PolicyFile();
-        WordFile.read(file, "lines such as `shop write orders/*`", policy::add);
+        Map<Integer, Word> limited = new LinkedHashMap<>();
+        WordFile.readWords(file, "lines such as `shop write orders/*`", (words, line) -> {
+            policy.add(words);
+            if (words.get(1).text().equalsIgnoreCase("quota")) {
+                limited.put(line, words.getFirst());
+            }
+        });
+        Set<String> inAnyCase = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
+        inAnyCase.addAll(policy.rules.keySet());
+        // Any other quota without a rule is valid, so that deleting a principal's last rule takes effect.
+        limited.forEach((line, principal) -> {
+            if (!policy.rules.containsKey(principal.text()) && inAnyCase.contains(principal.unquoted())) {
+                throw new IllegalArgumentException(file + ", line " + line + ": " + principal.ambiguous(
+                        "has this quota but no rule, and differs only in letter case from a principal that has one").getMessage());
+            }
+        });
         return policy;
     }
 
-    private void add(List<String> words) {
+    /// What the file states: for each principal that it names, in alphabetical order, the patterns of its own rules with their highest
+    /// level, which is `read`, `write` or `admin`. The result is unmodifiable.
+    public Map<String, Map<String, String>> grants() {
+        Map<String, Map<String, String>> grants = new TreeMap<>();
+        quotas.keySet().forEach(principal -> grants.put(principal, Map.of()));
+        rules.forEach((principal, own) -> {
+            Map<String, String> levels = new TreeMap<>();
+            own.stream().sorted(Comparator.comparing(Rule::level))
+                    .forEach(rule -> levels.put(String.join(ANY, rule.parts), rule.level.name().toLowerCase(Locale.ROOT)));
+            grants.put(principal, Collections.unmodifiableMap(levels));
+        });
+        return Collections.unmodifiableMap(grants);
+    }
+
+    private void add(List<Word> words) {
         Preconditions.checkArgument(words.size() >= 3,
                 "expected a principal, then read, write, admin or quota, and then what it applies to");
-        String principal = words.getFirst();
+        words.getFirst().requireName();
+        String principal = words.getFirst().text();
         Preconditions.checkArgument(principal.equals(ANY) || !principal.contains(ANY), "a principal is a name, or * alone");
-        List<String> rest = words.subList(2, words.size());
-        switch (words.get(1).toLowerCase(Locale.ROOT)) {
+        List<Word> rest = words.subList(2, words.size());
+        switch (words.get(1).text().toLowerCase(Locale.ROOT)) {
             case "read" -> allow(principal, Level.READ, rest);
             case "write" -> allow(principal, Level.WRITE, rest);
             case "admin" -> allow(principal, Level.ADMIN, rest);
@@ -83,18 +121,23 @@ public final class PolicyFile implements AccessPolicy {
         }
     }
 
-    private void allow(String principal, Level level, List<String> patterns) {
-        for (String pattern : patterns) {
-            rules.computeIfAbsent(principal, _ -> new ArrayList<>()).add(new Rule(level, Splitter.on(ANY).splitToList(pattern)));
+    private void allow(String principal, Level level, List<Word> patterns) {
+        PolicySyntax.checkNames(patterns);
+        for (Word pattern : patterns) {
+            rules.computeIfAbsent(principal, _ -> new ArrayList<>()).add(new Rule(level, Splitter.on(ANY).splitToList(pattern.text())));
         }
     }
 
-    private static Quota quota(List<String> limits) {
+    private static Quota quota(List<Word> limits) {
         Quota quota = Quota.UNLIMITED;
-        for (String limit : limits) {
+        Map<String, String> given = new HashMap<>();
+        for (Word word : limits) {
+            String limit = word.text();
             int equals = limit.indexOf('=');
+            String key = limit.substring(0, Math.max(0, equals)).toLowerCase(Locale.ROOT);
             String value = limit.substring(equals + 1);
-            quota = switch (limit.substring(0, Math.max(0, equals)).toLowerCase(Locale.ROOT)) {
+            Preconditions.checkArgument(given.computeIfAbsent(key, _ -> value).equals(value), "%s has two values; remove one", key);
+            quota = switch (key) {
                 case "memory" -> new Quota(ByteSize.parse(value, Long.MAX_VALUE), quota.sessions(), quota.leases());
                 case "sessions" -> new Quota(quota.memoryBytes(), count(value), quota.leases());
                 case "leases" -> new Quota(quota.memoryBytes(), quota.sessions(), count(value));
