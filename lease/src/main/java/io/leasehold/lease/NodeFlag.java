@@ -1,10 +1,12 @@
 package io.leasehold.lease;
 
-import io.leasehold.rdma.text.WordFile;
+import io.leasehold.rdma.text.HostPort;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
@@ -62,6 +64,14 @@ enum NodeFlag {
         return (option() + " " + label).strip();
     }
 
+    boolean takesValue() {
+        return !label.isEmpty();
+    }
+
+    boolean takesPath() {
+        return label.equals("FILE") || label.equals("DIR");
+    }
+
     static Optional<NodeFlag> of(String option) {
         return Stream.of(values()).filter(flag -> flag.option().equals(option)).findFirst();
     }
@@ -76,35 +86,39 @@ enum NodeFlag {
     ///
     /// @param check is given each option of the file with its value, so that its complaint gets the number of the line
     static List<String> expand(List<String> arguments, BiConsumer<NodeFlag, String> check) {
-        List<String> fromFile = new ArrayList<>();
         List<String> given = new ArrayList<>();
         for (String argument : arguments) {
             int equals = argument.indexOf('=');
             given.addAll(equals > 0 && of(argument.substring(0, equals)).isPresent()
                     ? List.of(argument.substring(0, equals), argument.substring(equals + 1)) : List.of(argument));
         }
+        Map<NodeFlag, String> fromFiles = new EnumMap<>(NodeFlag.class);
+        Map<NodeFlag, String> address = new EnumMap<>(NodeFlag.class);
         for (int i = 0; i + 1 < given.size(); i++) {
-            if (given.get(i).equals(SETTINGS.option())) {
-                Path file = Path.of(given.get(i + 1));
-                WordFile.read(file, "lines such as `memory 2g`", words -> fromFile.addAll(setting(file, words, check)));
+            NodeFlag flag = of(given.get(i)).orElse(null);
+            if (flag == SETTINGS) {
+                Map<NodeFlag, String> file = SettingsFile.read(Path.of(given.get(i + 1)), check);
+                yieldPort(fromFiles, file);
+                fromFiles.putAll(file);
+            } else if (flag == HOST || flag == PORT) {
+                address.put(flag, given.get(i + 1));
             }
         }
-        return Stream.concat(fromFile.stream(), given.stream()).toList();
+        yieldPort(fromFiles, address);
+        List<String> all = new ArrayList<>();
+        fromFiles.forEach((flag, value) -> all.addAll(flag.takesValue() ? List.of(flag.option(), value) : List.of(flag.option())));
+        all.addAll(given);
+        return all;
     }
 
-    /// A line is `name value`, `name=value` or `name = value`. A relative path starts at the file's directory.
-    private static List<String> setting(Path file, List<String> words, BiConsumer<NodeFlag, String> check) {
-        String line = String.join(" ", words).replaceFirst("^--", "");
-        String name = line.replaceFirst("[ =].*", "");
-        String value = line.substring(name.length()).replaceFirst("^ ?=? ?", "");
-        NodeFlag flag = of("--" + name.toLowerCase(Locale.ROOT)).filter(known -> known != SETTINGS)
-                // The line is not quoted, since a file of tokens may have been given by mistake.
-                .orElseThrow(() -> new IllegalArgumentException("the line does not begin with the name of an option; see node --help"));
-        if (value.isEmpty() != flag.label.isEmpty()) {
-            throw new IllegalArgumentException(name + (value.isEmpty() ? " needs a value" : " takes no value"));
+    /// Two options can name the port, and either overrides both.
+    private static void yieldPort(Map<NodeFlag, String> earlier, Map<NodeFlag, String> later) {
+        String host = later.get(HOST);
+        if (host != null && HostPort.parse(host).port().isPresent()) {
+            earlier.remove(PORT);
         }
-        check.accept(flag, value);
-        boolean isPath = flag.label.equals("FILE") || flag.label.equals("DIR");
-        return value.isEmpty() ? List.of(flag.option()) : List.of(flag.option(), isPath ? file.resolveSibling(value).toString() : value);
+        if (later.containsKey(PORT)) {
+            earlier.computeIfPresent(HOST, (_, text) -> HostPort.parse(text).host());
+        }
     }
 }
