@@ -30,10 +30,14 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.IntStream;
+import jdk.jfr.Recording;
+import jdk.jfr.consumer.RecordedEvent;
+import jdk.jfr.consumer.RecordingFile;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -68,6 +72,22 @@ final class DumpCommandsTest {
             lease.read(0, MemorySegment.ofArray(bytes));
         }
         return new String(bytes, UTF_8);
+    }
+
+    @Test
+    void aDumpSyncsItsContentAndThenItsName() throws IOException {
+        Path events = directory.resolve("events.jfr");
+        try (Recording recording = new Recording()) {
+            recording.enable("jdk.FileForce").withoutThreshold();
+            recording.start();
+            shell.ok("dump", directory.resolve("all.dump"));
+            recording.dump(events);
+        }
+        String real = directory.toRealPath().toString();
+        assertThat(RecordingFile.readAllEvents(events).stream().sorted(Comparator.comparing(RecordedEvent::getStartTime))
+                .filter(event -> event.hasField("path")).map(event -> String.valueOf(event.getString("path")))
+                .filter(path -> path.startsWith(real)))
+                .satisfiesExactly(first -> assertThat(first).endsWith(".partial"), second -> assertThat(second).isEqualTo(real));
     }
 
     @Test

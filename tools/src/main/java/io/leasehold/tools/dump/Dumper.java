@@ -44,7 +44,8 @@ public final class Dumper {
             return;
         }
         Path target = Files.exists(file) ? file.toRealPath() : file.toAbsolutePath();
-        Path draft = Files.createTempFile(Objects.requireNonNull(target.getParent()).toRealPath(), ".dump", ".partial");
+        Path directory = Objects.requireNonNull(target.getParent()).toRealPath();
+        Path draft = Files.createTempFile(directory, ".dump", ".partial");
         draft.toFile().deleteOnExit();
         try (FileChannel channel = FileChannel.open(draft, StandardOpenOption.WRITE)) {
             write(structures, Channels.newOutputStream(channel));
@@ -52,6 +53,12 @@ public final class Dumper {
             Files.move(draft, target, StandardCopyOption.ATOMIC_MOVE);
         } finally {
             Files.deleteIfExists(draft);
+        }
+        // Until then, a power cut may undo the rename.
+        try (FileChannel names = FileChannel.open(directory)) {
+            names.force(true);
+        } catch (IOException e) {
+            throw new IOException(target + " is complete, but may not survive a power cut, since its directory cannot be synced: " + e, e);
         }
     }
 
