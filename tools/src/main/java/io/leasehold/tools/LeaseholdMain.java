@@ -85,7 +85,8 @@ public final class LeaseholdMain implements Callable<Integer> {
                 line.addSubcommand(CommandSpec.forAnnotatedObject(method));
             }
         }
-        Stream.of(StatusCommand.class, TopCommand.class, StatCommand.class, MembersCommand.class).forEach(line::addSubcommand);
+        Stream.of(StatusCommand.class, TopCommand.class, StatCommand.class, MembersCommand.class, PolicyCommand.class)
+                .forEach(line::addSubcommand);
         CommandSpec completion = CommandSpec.forAnnotatedObject(new AutoComplete.GenerateCompletion()).name("completion");
         completion.usageMessage().description("Prints the completion for bash and zsh: source <(leasehold completion)");
         line.addSubcommand(completion).addSubcommand(new CommandLine.HelpCommand());
