@@ -60,7 +60,8 @@ public final class ArenaBuilder {
         return this;
     }
 
-    /// Enables [RemoteArena#pointer]. This needs Linux 5.11, and native access for the module `io.leasehold.structures`.
+    /// Enables [RemoteArena#pointer]. This needs Linux 5.11 (6.10 on AArch64), and native access for the module
+    /// `io.leasehold.structures`.
     ///
     /// Native code cannot catch an exception. If its page cannot be fetched or is not allocated, its thread stays suspended while another
     /// calls `onFailure` with the reason. That may end the process in its own way; when it returns, the arena halts the process with

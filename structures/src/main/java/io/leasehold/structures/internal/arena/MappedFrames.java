@@ -55,8 +55,10 @@ public final class MappedFrames implements Frames {
             return frames;
         } catch (IllegalStateException e) {
             frames.close();
-            throw new UnsupportedOperationException("native pointers need userfaultfd with write protection (Linux 5.11, pages of 4 KiB), "
-                    + "which a container's seccomp profile may forbid: " + e.getMessage(), e);
+            // AArch64 got write protection long after x86-64.
+            String kernel = platform.endsWith("aarch64") ? "6.10 on AArch64" : "5.11";
+            throw new UnsupportedOperationException("native pointers need userfaultfd with write protection (Linux " + kernel
+                    + ", pages of 4 KiB), which a container's seccomp profile may forbid: " + e.getMessage(), e);
         }
     }
 
