@@ -146,6 +146,7 @@ public final class NodeMain {
                     : ", status at http://" + InetAddresses.toUriString(monitor.address().getAddress()) + ":"
                             + monitor.address().getPort()));
             out.flush();
+            Readiness.announce();
             if (arguments.untilStdinCloses()) {
                 Thread.ofPlatform().daemon().name("leasehold-node-stdin").start(() -> drain(in, asked));
             }
