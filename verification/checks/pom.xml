@@ -12,7 +12,7 @@
 
   <artifactId>leasehold-checks</artifactId>
   <name>Leasehold checks</name>
-  <description>Static analysis of new code, and compatibility with the release; never shipped. See docs/CONTRIBUTING.md</description>
+  <description>Static analysis of new code, and compatibility with the releases; never shipped. See docs/CONTRIBUTING.md</description>
 
   <properties>
     <errorprone.version>2.50.0</errorprone.version>
@@ -37,7 +37,12 @@
       <groupId>io.leasehold</groupId><artifactId>leasehold-trials</artifactId><version>${project.version}</version>
       <scope>test</scope>
     </dependency>
-    <!-- LintTest needs every module compiled; these four only order the build. -->
+    <!-- The command line, and the libraries that the released ones need. -->
+    <dependency>
+      <groupId>io.leasehold</groupId><artifactId>leasehold-tools</artifactId><version>${project.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <!-- LintTest needs every module compiled; these three only order the build. -->
     <dependency>
       <groupId>io.leasehold</groupId><artifactId>leasehold-attack</artifactId><version>${project.version}</version>
       <scope>test</scope><type>pom</type>
@@ -53,12 +58,11 @@
       <scope>test</scope><type>pom</type>
       <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
     </dependency>
+    <!-- The optional dependencies of the library, to compile the releases. -->
     <dependency>
-      <groupId>io.leasehold</groupId><artifactId>leasehold-tools</artifactId><version>${project.version}</version>
-      <scope>test</scope><type>pom</type>
-      <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+      <groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-databind</artifactId><version>${jackson.version}</version>
+      <scope>test</scope>
     </dependency>
-    <!-- The optional dependencies of the library, to compile the release. -->
     <dependency>
       <groupId>com.ibm.disni</groupId><artifactId>disni</artifactId>
       <scope>test</scope>

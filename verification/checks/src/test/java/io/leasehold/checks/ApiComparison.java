@@ -18,16 +18,17 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/// Finds the changes between two jars that can break a program written against the older one.
+/// Finds the changes between two sets of jars that can break a program written against the older one.
 final class ApiComparison {
     private ApiComparison() {
     }
 
     /// Describes each breaking change of the types that a program can name in `packages`.
-    static List<String> breaks(Path oldJar, Path newJar, Set<String> packages) throws IOException, ClassNotFoundException {
+    static List<String> breaks(List<Path> oldJars, List<Path> newJars, Set<String> packages)
+            throws IOException, ClassNotFoundException {
         List<String> breaks = new ArrayList<>();
-        try (URLClassLoader oldClasses = loader(oldJar); URLClassLoader newClasses = loader(newJar)) {
-            for (JApiClass change : japicmp(oldJar, newJar)) {
+        try (URLClassLoader oldClasses = loader(oldJars); URLClassLoader newClasses = loader(newJars)) {
+            for (JApiClass change : japicmp(oldJars, newJars)) {
                 if (change.getOldClass().filter(type -> packages.contains(type.getPackageName())).isEmpty()) {
                     continue;
                 }
@@ -69,13 +70,16 @@ final class ApiComparison {
                 && (type.getEnclosingClass() == null || isAccessible(type.getEnclosingClass()));
     }
 
-    private static List<JApiClass> japicmp(Path oldJar, Path newJar) {
+    private static List<JApiClass> japicmp(List<Path> oldJars, List<Path> newJars) {
         var options = new JarArchiveComparatorOptions();
         options.setClassPathMode(JarArchiveComparatorOptions.ClassPathMode.TWO_SEPARATE_CLASSPATHS);
-        options.setOldClassPath(classPath(oldJar));
-        options.setNewClassPath(classPath(newJar));
-        return new JarArchiveComparator(options)
-                .compare(new JApiCmpArchive(oldJar.toFile(), "old"), new JApiCmpArchive(newJar.toFile(), "new"));
+        options.setOldClassPath(classPath(oldJars));
+        options.setNewClassPath(classPath(newJars));
+        return new JarArchiveComparator(options).compare(archives(oldJars, "old"), archives(newJars, "new"));
+    }
+
+    private static List<JApiCmpArchive> archives(List<Path> jars, String version) {
+        return jars.stream().map(jar -> new JApiCmpArchive(jar.toFile(), version)).toList();
     }
 
     private static String describe(JApiClass change) {
@@ -86,15 +90,15 @@ final class ApiComparison {
         return change.getFullyQualifiedName() + " is incompatible:" + details.substring(details.indexOf('\n'));
     }
 
-    private static URLClassLoader loader(Path jar) throws IOException {
+    private static URLClassLoader loader(List<Path> jars) throws IOException {
         List<URL> urls = new ArrayList<>();
-        for (String entry : classPath(jar)) {
+        for (String entry : classPath(jars)) {
             urls.add(Path.of(entry).toUri().toURL());
         }
         return new URLClassLoader(urls.toArray(URL[]::new), ClassLoader.getPlatformClassLoader());
     }
 
-    private static List<String> classPath(Path jar) {
-        return Splitter.on(File.pathSeparator).splitToList(Project.withLibraries(jar));
+    private static List<String> classPath(List<Path> jars) {
+        return Splitter.on(File.pathSeparator).splitToList(Project.withLibraries(jars.toArray(Path[]::new)));
     }
 }

@@ -23,7 +23,7 @@ import java.util.stream.Stream;
 
 /// A session with one node or a cluster, over one link.
 ///
-/// This class, [StoredData] and [SharedData] also run on the release, so they may use only its API.
+/// This class, [StoredData] and [SharedData] also run on each release, so they may use only the API of 0.1.0.
 final class Client implements AutoCloseable {
     enum Step { STORE, READ_AND_CHANGE, READ_CHANGED, DESTROY, FIND_NOTHING, CONTEND, COUNT, READ_WITHOUT_WRITE }
 

@@ -1,5 +1,8 @@
 package io.leasehold.checks;
 
+import static io.leasehold.checks.Nodes.Version.CURRENT;
+import static io.leasehold.checks.Nodes.Version.V0_1_0;
+import static io.leasehold.checks.Nodes.Version.V0_2_0;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
@@ -18,47 +21,45 @@ import io.leasehold.lease.SessionOptions;
 import io.leasehold.rdma.Link;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.RemoteHashMap;
+import io.leasehold.testkit.Await;
 import io.leasehold.testsupport.Tier;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /// Runs a released and a current client together, on released and on current nodes.
 // An interrupt does not end a read from a child process, so the timeout needs a thread of its own.
-@Timeout(value = 180, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 final class CrossVersionTest {
-    @TempDir
-    static Path releasedClient;
-
-    @BeforeAll
-    static void compileReleasedClient() throws IOException {
-        ReleasedClient.compile(releasedClient);
-    }
-
     static Stream<Arguments> deployments() {
-        Stream<Arguments> uniform = Stream.of(Link.TCP, Link.SHARED_MEMORY).flatMap(link -> Stream.of(Nodes.Version.values())
-                .flatMap(version -> Stream.of(arguments(link, List.of(version)), arguments(link, List.of(version, version)))));
-        Stream<Arguments> few = Stream.of(arguments(Link.TCP, List.of(Nodes.Version.RELEASED)),
-                arguments(Link.SHARED_MEMORY, List.of(Nodes.Version.CURRENT)));
-        return Stream.concat(Tier.of(few, uniform), Stream.of(arguments(Link.TCP, List.of(Nodes.Version.RELEASED, Nodes.Version.CURRENT))));
+        Stream<Arguments> all = Stream.of(Release.values()).flatMap(release -> Stream.of(Link.TCP, Link.SHARED_MEMORY).flatMap(link -> {
+            Nodes.Version old = Nodes.Version.of(release);
+            return Stream.of(List.of(old), List.of(old, old), List.of(CURRENT), List.of(CURRENT, CURRENT), List.of(old, CURRENT))
+                    .map(versions -> arguments(release, link, versions));
+        }));
+        Stream<Arguments> few = Stream.of(arguments(Release.V0_1_0, Link.TCP, List.of(V0_1_0)),
+                arguments(Release.V0_1_0, Link.SHARED_MEMORY, List.of(CURRENT)),
+                arguments(Release.V0_1_0, Link.TCP, List.of(V0_1_0, CURRENT)),
+                arguments(Release.V0_2_0, Link.SHARED_MEMORY, List.of(V0_2_0, CURRENT)));
+        return Tier.of(few, all);
     }
 
-    @ParameterizedTest(name = "over {0} with nodes {1}")
+    @ParameterizedTest(name = "a client of {0} over {1} with nodes {2}")
     @MethodSource("deployments")
-    void eachClientWorksWithTheDataOfTheOther(Link link, List<Nodes.Version> versions) throws Exception {
+    void eachClientWorksWithTheDataOfTheOther(Release release, Link link, List<Nodes.Version> versions) throws Exception {
         try (Nodes nodes = Nodes.start(versions);
-                ReleasedClient released = new ReleasedClient(releasedClient, link, nodes.addresses());
+                ReleasedClient released = ReleasedClient.of(release, Client.class, link, nodes.addresses());
                 Client current = new Client(link, nodes.addresses())) {
             released.run(Client.Step.STORE);
             current.run(Client.Step.READ_AND_CHANGE);
@@ -81,8 +82,74 @@ final class CrossVersionTest {
     }
 
     @Test
+    void aDurableClusterIsUpgradedNodeByNode_underClientsOfBothVersions(@TempDir Path directory) throws Exception {
+        upgrade(directory, Link.TCP, 3, false);
+    }
+
+    @ParameterizedTest(name = "over {0} with {1} nodes")
+    @CsvSource({"SHARED_MEMORY, 3", "SHARED_MEMORY, 1", "TCP, 1"})
+    @Tag("long")
+    void anUpgradedNodeCatchesUpFromSnapshots_andLeads(Link link, int size, @TempDir Path directory) throws Exception {
+        upgrade(directory, link, size, true);
+    }
+
+    /// Both clients work with nodes of 0.2.0, then with each mixture, and then with current nodes on the same directories.
+    private static void upgrade(Path directory, Link link, int size, boolean isThorough) throws Exception {
+        try (Nodes nodes = Nodes.startDurable(Collections.nCopies(size, V0_2_0), directory);
+                ReleasedClient released = ReleasedClient.of(Release.V0_2_0, DurableClient.class, link, nodes.addresses());
+                DurableClient current = new DurableClient(link, nodes.addresses())) {
+            writeInTurn(released, current);
+            shareArenaAndLock(released, current);
+            for (int node = 0; node < size; node++) {
+                int upgraded = node;
+                nodes.stop(upgraded);
+                // The other two need each other now, whatever their versions. A single node has no others.
+                if (size > 1) {
+                    writeInTurn(released, current);
+                }
+                if (size > 1 && isThorough) {
+                    released.run(DurableClient.Step.OUTGROW_LOGS);
+                }
+                nodes.restart(upgraded, CURRENT);
+                current.awaitInSync();
+                if (isThorough) {
+                    Await.until(DurableData.TIMEOUT, "the upgraded node leads a group", () -> current.members().stream()
+                            .flatMap(member -> member.replicas().stream()).anyMatch(replica -> replica.leader() == upgraded));
+                    writeInTurn(released, current);
+                }
+            }
+            writeInTurn(released, current);
+            shareArenaAndLock(released, current);
+        }
+    }
+
+    private static void writeInTurn(ReleasedClient released, DurableClient current) throws Exception {
+        int rounds = current.data().rounds();
+        released.run(DurableClient.Step.WRITE_ROUND);
+        current.run(DurableClient.Step.READ);
+        current.run(DurableClient.Step.WRITE_ROUND);
+        released.run(DurableClient.Step.READ);
+        assertThat(current.data().rounds()).isEqualTo(rounds + 2);
+    }
+
+    /// Neither is replicated, so neither outlives an upgrade.
+    private static void shareArenaAndLock(ReleasedClient released, DurableClient current) throws Exception {
+        released.run(DurableClient.Step.STORE_ARENA);
+        current.run(DurableClient.Step.READ_ARENA);
+        current.run(DurableClient.Step.STORE_ARENA);
+        released.run(DurableClient.Step.READ_ARENA);
+
+        released.run(DurableClient.Step.LOCK);
+        current.run(DurableClient.Step.FIND_LOCKED);
+        released.run(DurableClient.Step.UNLOCK);
+        current.run(DurableClient.Step.LOCK);
+        released.run(DurableClient.Step.FIND_LOCKED);
+        current.run(DurableClient.Step.UNLOCK);
+    }
+
+    @Test
     void aCurrentClientChecksIdentityItself_atAReleasedNode() throws Exception {
-        try (Nodes nodes = Nodes.start(List.of(Nodes.Version.RELEASED)); Client client = new Client(Link.TCP, nodes.addresses())) {
+        try (Nodes nodes = Nodes.start(List.of(V0_1_0)); Client client = new Client(Link.TCP, nodes.addresses())) {
             Session session = client.session();
             NamedMemory page = session.openOrCreate("page", 4096);
             RemoteHashMap<Integer, Integer> stale = RemoteHashMap.open(session, "stock", Codec.INT, Codec.INT);
@@ -103,7 +170,7 @@ final class CrossVersionTest {
     @Tag("long")
     void newerLeaseOperationsFallBackOrFailClearly_atAReleasedNode() throws Exception {
         Duration term = Duration.ofSeconds(30);
-        try (Nodes nodes = Nodes.start(List.of(Nodes.Version.RELEASED)); Client client = new Client(Link.TCP, nodes.addresses())) {
+        try (Nodes nodes = Nodes.start(List.of(V0_1_0)); Client client = new Client(Link.TCP, nodes.addresses())) {
             Session session = client.session();
             Lease lease = session.allocateLeased(16, term);
             lease.fetchAndAdd(0, 7);
@@ -124,7 +191,7 @@ final class CrossVersionTest {
         try (MemoryNode node = MemoryNode.start(NodeOptions.ofMemory(16 << 20).withPolicy(policy));
                 Session owner = Session.connect(node.address(), SessionOptions.defaults().withPrincipal("owner"));
                 RemoteHashMap<Integer, Integer> map = RemoteHashMap.open(owner, "stock", Codec.INT, Codec.INT);
-                ReleasedClient released = new ReleasedClient(releasedClient, Link.TCP, List.of(node.address()))) {
+                ReleasedClient released = ReleasedClient.of(Release.V0_1_0, Client.class, Link.TCP, List.of(node.address()))) {
             map.put(1, 2);
 
             released.run(Client.Step.READ_WITHOUT_WRITE);

@@ -19,7 +19,7 @@ final class ExemptionsTest {
     /// The test compares names, so that a line can follow its file into another module.
     @Test
     void theListNeverGrows() throws IOException {
-        try (FileSystem release = Release.sources()) {
+        try (FileSystem release = Release.V0_1_0.sources()) {
             Multiset<String> released = names(Project.files(release.getPath("/"), ".java").stream());
             Multiset<String> listed = names(Exemptions.listed().stream().map(Path::of));
             assertThat(Multisets.difference(listed, released)).as("files added to lint-exempt.txt").isEmpty();

@@ -59,7 +59,7 @@ final class LargeMixedClusterTest {
         Memcached memcached = closing(Memcached.start());
         MemcachedConf conf = new MemcachedConf(memcached.host(), memcached.port());
         Path file = Files.writeString(directory.resolve("memcached.conf"), conf.host() + "\n" + conf.port() + "\n");
-        Nodes released = closing(Nodes.start(List.of(Nodes.Version.RELEASED), "--conf", file.toString(), "--cluster", ID));
+        Nodes released = closing(Nodes.start(List.of(Nodes.Version.V0_1_0), "--conf", file.toString(), "--cluster", ID));
         Rendezvous registry = closing(Rendezvous.memcached(conf, ID, WAIT));
         for (int number = 1; number < NODES; number++) {
             MemoryNode node = closing(MemoryNode.start(NodeOptions.ofMemory(1 << 20).withNode(number).withLimits(4, 64, 16)));
@@ -95,7 +95,7 @@ final class LargeMixedClusterTest {
 
     private static List<?> nodesFoundByAReleasedClient(MemcachedConf conf) throws Exception {
         List<URL> classPath = new ArrayList<>();
-        for (String entry : Pattern.compile(File.pathSeparator).splitAsStream(Project.withLibraries(Release.jar())).toList()) {
+        for (String entry : Pattern.compile(File.pathSeparator).splitAsStream(Project.withLibraries(Release.V0_1_0.jar())).toList()) {
             classPath.add(Path.of(entry).toUri().toURL());
         }
         try (URLClassLoader release = new URLClassLoader(classPath.toArray(URL[]::new), ClassLoader.getPlatformClassLoader())) {

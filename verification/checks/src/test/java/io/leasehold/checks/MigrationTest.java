@@ -12,7 +12,6 @@ import io.leasehold.structures.Members;
 import io.leasehold.testkit.Await;
 import io.leasehold.testsupport.Jvm;
 import io.leasehold.testsupport.Ports;
-import java.io.File;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Files;
@@ -46,9 +45,7 @@ final class MigrationTest {
     }
 
     private static String leasehold(int status, Object... arguments) throws IOException, InterruptedException {
-        Path tools = Project.ROOT.resolve("tools/target");
         Process process = Jvm.of("io.leasehold.tools.LeaseholdMain").shortLived().arguments(List.of(arguments)).arguments("--timeout", "30")
-                .classPath(tools.resolve("classes") + File.pathSeparator + Files.readString(tools.resolve("classpath")).strip())
                 .builder().redirectErrorStream(true).start();
         String output = new String(process.getInputStream().readAllBytes(), UTF_8);
         assertThat(process.waitFor()).as(output).isEqualTo(status);
@@ -67,12 +64,10 @@ final class MigrationTest {
 
     @Test
     void aDumpOfARunningReleasedNodeRestoresWholeIntoAReplicatedCluster() throws Exception {
-        Path classes = directory.resolve("classes");
         Path file = directory.resolve("dump");
-        ReleasedClient.compile(classes);
         String members = startCluster();
-        try (Nodes nodes = Nodes.start(List.of(Nodes.Version.RELEASED));
-                ReleasedClient released = new ReleasedClient(classes, Link.TCP, nodes.addresses());
+        try (Nodes nodes = Nodes.start(List.of(Nodes.Version.V0_1_0));
+                ReleasedClient released = ReleasedClient.of(Release.V0_1_0, Client.class, Link.TCP, nodes.addresses());
                 Leasehold source = Leasehold.connect(nodes.addresses().getFirst().toString());
                 Leasehold target = Leasehold.connect(members)) {
             released.run(Client.Step.STORE);

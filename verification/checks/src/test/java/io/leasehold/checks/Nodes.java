@@ -4,42 +4,67 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.rdma.EndpointAddress;
+import io.leasehold.testsupport.Ports;
 import io.leasehold.trials.Child;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.IntFunction;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
-/// Memory nodes of chosen versions, each in a process of its own.
+/// Nodes of chosen versions, each in a process of its own.
 final class Nodes implements AutoCloseable {
-    enum Version { RELEASED, CURRENT }
+    enum Version {
+        V0_1_0, V0_2_0, CURRENT;
+
+        static Version of(Release release) {
+            return valueOf(release.name());
+        }
+
+        /// The classes of the tests give a node the object type [Journal].
+        String classPath() throws IOException {
+            return this == CURRENT ? Project.CLASS_PATH
+                    : Project.withLibraries(Release.valueOf(name()).jar(), Project.MODULE.resolve("target/test-classes"));
+        }
+    }
 
     private static final Pattern STARTED = Pattern.compile("leasehold node \\d+ at (\\S+), .*");
 
-    private final List<Child> processes = new ArrayList<>();
-    private final List<EndpointAddress> addresses = new ArrayList<>();
+    private final IntFunction<List<?>> options;
+    private final Map<Integer, Child> processes = new TreeMap<>();
+    private final Map<Integer, EndpointAddress> addresses = new TreeMap<>();
 
-    private Nodes() {
+    private Nodes(IntFunction<List<?>> options) {
+        this.options = options;
     }
 
-    /// Starts one node for each of `versions`, numbered from 0, and waits until all of them listen.
+    /// Starts one volatile node for each of `versions`, numbered from 0, and waits until all of them listen.
     ///
     /// @param options further ones for each node
     static Nodes start(List<Version> versions, String... options) throws IOException {
-        Nodes nodes = new Nodes();
+        return start(versions, _ -> List.of(options));
+    }
+
+    /// The same for the members of a durable cluster, whose data directories lie in `directory` and are named by their numbers.
+    static Nodes startDurable(List<Version> versions, Path directory) throws IOException {
+        String members = versions.stream().map(_ -> "127.0.0.1:" + Ports.unused()).collect(Collectors.joining(","));
+        return start(versions, node -> List.of("--data", directory.resolve(String.valueOf(node)), "--members", members));
+    }
+
+    private static Nodes start(List<Version> versions, IntFunction<List<?>> options) throws IOException {
+        Nodes nodes = new Nodes(options);
         try {
-            for (Version version : versions) {
-                String classPath = version == Version.RELEASED ? Project.withLibraries(Release.jar()) : Project.CLASS_PATH;
-                List<Object> arguments = new ArrayList<>(List.of(options));
-                arguments.addAll(List.of("--memory", "192m", "--node", nodes.processes.size(), "--until-stdin-closes"));
-                nodes.processes.add(Child.start(classPath, "io.leasehold.lease.NodeMain", arguments.toArray()));
+            for (int node = 0; node < versions.size(); node++) {
+                nodes.launch(node, versions.get(node));
             }
-            for (Child process : nodes.processes) {
-                String line = new BufferedReader(new InputStreamReader(process.output(), UTF_8)).readLine();
-                assertThat(line).as("first line of the node; %s", process.describe()).matches(STARTED);
-                nodes.addresses.add(EndpointAddress.parse(STARTED.matcher(line).replaceFirst("$1")));
+            for (int node = 0; node < versions.size(); node++) {
+                nodes.awaitListening(node);
             }
             return nodes;
         } catch (Throwable e) {
@@ -48,12 +73,40 @@ final class Nodes implements AutoCloseable {
         }
     }
 
-    List<EndpointAddress> addresses() {
-        return List.copyOf(addresses);
+    private void launch(int node, Version version) throws IOException {
+        List<Object> arguments = new ArrayList<>(options.apply(node));
+        arguments.addAll(List.of("--memory", "192m", "--node", node, "--until-stdin-closes"));
+        processes.put(node, Child.start(version.classPath(), "io.leasehold.lease.NodeMain", arguments.toArray()));
     }
 
+    private void awaitListening(int node) throws IOException {
+        Child process = processes.get(node);
+        String line = new BufferedReader(new InputStreamReader(process.output(), UTF_8)).readLine();
+        assertThat(line).as("first line of the node; %s", process.describe()).matches(STARTED);
+        addresses.put(node, EndpointAddress.parse(STARTED.matcher(line).replaceFirst("$1")));
+    }
+
+    List<EndpointAddress> addresses() {
+        return List.copyOf(addresses.values());
+    }
+
+    /// Sends SIGTERM, and waits until the node has ended.
+    void stop(int node) {
+        ProcessHandle process = processes.get(node).handle();
+        process.destroy();
+        process.onExit().join();
+    }
+
+    /// Starts a node that was stopped, with the same options.
+    void restart(int node, Version version) throws IOException {
+        launch(node, version);
+        awaitListening(node);
+    }
+
+    /// Kills the nodes, and waits until none can write to its directory.
     @Override
     public void close() {
-        processes.forEach(Child::close);
+        processes.values().forEach(Child::close);
+        processes.values().forEach(process -> process.handle().onExit().join());
     }
 }

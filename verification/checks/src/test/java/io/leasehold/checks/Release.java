@@ -1,5 +1,7 @@
 package io.leasehold.checks;
 
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.WRITE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.abort;
 
@@ -10,57 +12,85 @@ import java.nio.file.FileSystem;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/// Builds the released commit from the git history, and caches it under `target`. Test JVMs that run side by side take turns.
+/// Builds a released commit from the git history, and caches it under `target`. Test JVMs that run side by side take turns.
 ///
 /// Where the history is absent, each method skips the calling test.
-final class Release {
-    static final String COMMIT = "74a6a51cea7650cafea06ac3c177903f71a30a3d";
-    /// The modules whose exported packages are the API.
-    static final List<String> MODULES = List.of("rdma-core", "lease", "structures", "testkit");
+enum Release {
+    V0_1_0("74a6a51cea7650cafea06ac3c177903f71a30a3d"),
+    V0_2_0("548018e86703a519281229cfab1be4c80ea9bbef");
 
-    private static final Path CACHE = Project.MODULE.resolve("target/release-" + COMMIT);
+    /// The modules of the BOM, and `test-support`, which `testkit` needs. The first release lacks some of them.
+    private static final List<String> MODULES =
+            List.of("test-support", "rdma-core", "testkit", "lease", "structures", "replication", "tools");
 
-    private Release() {
+    private final String commit;
+
+    Release(String commit) {
+        this.commit = commit;
     }
 
     /// Opens the released source tree; the caller closes it.
-    static FileSystem sources() throws IOException {
+    FileSystem sources() throws IOException {
         return FileSystems.newFileSystem(cached("sources.zip", partial -> {
             requireHistory();
-            assertThat(git("archive", "--format", "zip", "--output", partial.toString(), COMMIT)).as("git archive succeeded").isTrue();
+            assertThat(git("archive", "--format", "zip", "-0", "--output", partial.toString(), commit)).as("git archive succeeded")
+                    .isTrue();
         }));
     }
 
-    /// Returns one jar with the released [#MODULES].
-    static Path jar() throws IOException {
-        return cached("leasehold.jar", partial -> {
+    /// Returns the directories of the library's modules in the source tree at `root`.
+    static List<Path> modules(Path root) {
+        return MODULES.stream().map(root::resolve).filter(Files::exists).toList();
+    }
+
+    /// Returns one jar with the released [#modules].
+    Path jar() throws IOException {
+        return cached("library.jar", partial -> {
             try (FileSystem tree = sources()) {
-                List<Path> sources = new ArrayList<>();
-                for (String module : MODULES) {
-                    sources.addAll(Project.files(tree.getPath(module, "src/main/java"), ".java"));
-                }
-                Path classes = CACHE.resolve("classes");
-                assertThat(Javac.compile(sources, Project.withLibraries(), classes)).isEmpty();
-                Jars.pack(partial, List.of(classes, tree.getPath("rdma-core/src/main/resources")));
+                build(modules(tree.getPath("/")), Project.withLibraries(), partial);
             }
         });
+    }
+
+    /// Returns one jar with the released examples and simulation, which need the [#jar].
+    Path programsJar() throws IOException {
+        return cached("programs.jar", partial -> {
+            try (FileSystem tree = sources()) {
+                build(programs(tree.getPath("/")), Project.withLibraries(jar()), partial);
+            }
+        });
+    }
+
+    /// Returns the directories of the other modules that export packages, in the source tree at `root`.
+    static List<Path> programs(Path root) {
+        return Stream.of("examples", "simulation", "verification/simulation").map(root::resolve).filter(Files::exists).toList();
+    }
+
+    private static void build(List<Path> modules, String classPath, Path jar) throws IOException {
+        Path classes = jar.resolveSibling(jar.getFileName() + ".classes");
+        List<Path> sources = new ArrayList<>();
+        for (Path module : modules) {
+            sources.addAll(Project.files(module.resolve("src/main/java"), ".java"));
+        }
+        assertThat(Javac.compile(sources, classPath, classes)).isEmpty();
+        Stream<Path> resources = modules.stream().map(module -> module.resolve("src/main/resources")).filter(Files::exists);
+        Jars.pack(jar, Stream.concat(Stream.of(classes), resources).toList());
     }
 
     private interface Maker {
         void make(Path file) throws IOException;
     }
 
-    private static Path cached(String name, Maker maker) throws IOException {
-        Path file = Files.createDirectories(CACHE).resolve(name);
-        try (FileChannel turn = FileChannel.open(CACHE.resolve(name + ".lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+    private Path cached(String name, Maker maker) throws IOException {
+        Path file = Files.createDirectories(Project.MODULE.resolve("target/release-" + commit)).resolve(name);
+        try (FileChannel turn = FileChannel.open(file.resolveSibling(name + ".lock"), CREATE, WRITE);
                 FileLock _ = turn.lock()) {
             if (!Files.exists(file)) {
-                Path partial = CACHE.resolve("partial-" + name);
+                Path partial = file.resolveSibling("partial-" + name);
                 maker.make(partial);
                 Files.move(partial, file);
             }
@@ -68,9 +98,9 @@ final class Release {
         return file;
     }
 
-    private static void requireHistory() throws IOException {
-        if (!Files.exists(Project.ROOT.resolve(".git")) || !git("cat-file", "-e", COMMIT)) {
-            String reason = "Skipped: the git history does not have the released commit " + COMMIT;
+    private void requireHistory() throws IOException {
+        if (!Files.exists(Project.ROOT.resolve(".git")) || !git("cat-file", "-e", commit)) {
+            String reason = "Skipped: the git history does not have the released commit " + commit;
             // Maven counts skipped tests, but does not print their reasons.
             System.err.println(reason);
             abort(reason);

@@ -6,34 +6,64 @@ import java.io.IOException;
 import java.nio.file.FileSystem;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.regex.Pattern;
-import org.junit.jupiter.api.Test;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 
-/// Checks that a program written against the release still links and compiles.
+/// Checks that a program written against a release still links and compiles, and that a script still finds its commands.
 final class ReleasedApiTest {
     private static final Pattern EXPORT = Pattern.compile("(?m)^\\s*exports ([\\w.]+);");
 
     @TempDir
     Path scratch;
 
-    @Test
-    void theReleasedApiOnlyGrows() throws Exception {
+    @ParameterizedTest
+    @EnumSource
+    void theReleasedApiOnlyGrows(Release release) throws Exception {
+        assertOnlyGrows(release, Release::modules, release.jar());
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    @Tag("long")
+    void theApiOfTheExamplesAndTheSimulationOnlyGrows(Release release) throws Exception {
+        assertOnlyGrows(release, Release::programs, release.jar(), release.programsJar());
+    }
+
+    /// @param modules finds them in a source tree
+    private void assertOnlyGrows(Release release, Function<Path, List<Path>> modules, Path... jars) throws Exception {
         Set<String> packages = new HashSet<>();
-        try (FileSystem release = Release.sources()) {
-            for (String module : Release.MODULES) {
-                List<String> exported = exports(release.getPath(module));
-                assertThat(exports(Project.ROOT.resolve(module))).as("exports of %s", module).isNotEmpty().containsAll(exported);
+        try (FileSystem tree = release.sources()) {
+            Map<String, List<String>> current = exports(modules.apply(Project.ROOT));
+            exports(modules.apply(tree.getPath("/"))).forEach((module, exported) -> {
+                assertThat(current.get(module)).as("exports of %s", module).isNotEmpty().containsAll(exported);
                 packages.addAll(exported);
-            }
+            });
         }
-        List<Path> classes = Release.MODULES.stream().map(module -> Project.ROOT.resolve(module, "target/classes")).toList();
-        assertThat(ApiComparison.breaks(Release.jar(), Jars.pack(scratch.resolve("current.jar"), classes), packages)).isEmpty();
+        List<Path> classes = Stream.concat(Release.modules(Project.ROOT).stream(), modules.apply(Project.ROOT).stream()).distinct()
+                .map(module -> module.resolve("target/classes")).toList();
+        assertThat(packages).isNotEmpty();
+        assertThat(ApiComparison.breaks(List.of(jars), List.of(Jars.pack(scratch.resolve("current.jar"), classes)), packages)).isEmpty();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void theReleasedCommandsAndFlagsRemain(Release release) throws Exception {
+        try (FileSystem tree = release.sources()) {
+            Set<String> released = Commands.of(tree.getPath("/"), Project.withLibraries(release.jar()));
+            assertThat(released).contains("top", "top --json 0", "node --memory", "demo --kill-consumer", "bin/leasehold torture");
+            assertThat(Commands.of(Project.ROOT, Project.CLASS_PATH)).containsAll(released);
+        }
     }
 
     @ParameterizedTest
@@ -66,7 +96,7 @@ final class ReleasedApiTest {
     }
 
     private List<String> breaks(String before, String after) throws Exception {
-        return ApiComparison.breaks(sample("before", before), sample("after", after), Set.of("sample"));
+        return ApiComparison.breaks(List.of(sample("before", before)), List.of(sample("after", after)), Set.of("sample"));
     }
 
     private Path sample(String name, String declaration) throws IOException {
@@ -75,8 +105,16 @@ final class ReleasedApiTest {
         return Jars.pack(scratch.resolve(name + ".jar"), List.of(scratch.resolve(name)));
     }
 
-    private static List<String> exports(Path module) throws IOException {
-        String descriptor = Files.readString(module.resolve("src/main/java/module-info.java"));
-        return EXPORT.matcher(descriptor).results().map(match -> match.group(1)).toList();
+    /// Returns the exported packages by the names of their modules. `replication` has no descriptor: programs reach it through `lease`.
+    private static Map<String, List<String>> exports(List<Path> modules) throws IOException {
+        Map<String, List<String>> exports = new HashMap<>();
+        for (Path module : modules) {
+            Path descriptor = module.resolve("src/main/java/module-info.java");
+            if (Files.exists(descriptor)) {
+                exports.put(module.getFileName().toString(),
+                        EXPORT.matcher(Files.readString(descriptor)).results().map(match -> match.group(1)).toList());
+            }
+        }
+        return exports;
     }
 }

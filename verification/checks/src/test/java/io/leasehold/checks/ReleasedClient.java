@@ -9,39 +9,55 @@ import io.leasehold.trials.Child;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 
-/// A [Client] that is compiled against the release and runs on it, in a process of its own.
+/// A [Client] or [DurableClient] that is compiled against a release and runs on it, in a process of its own.
 final class ReleasedClient implements AutoCloseable {
+    private static final Map<Program, Path> COMPILED = new HashMap<>();
+
     private final Child process;
     private final BufferedReader output;
 
-    /// @param classes the directory that [#compile] has filled
-    ReleasedClient(Path classes, Link link, List<EndpointAddress> nodes) throws IOException {
-        process = Child.start(Project.withLibraries(classes, Release.jar()), Client.class.getName(),
-                Stream.concat(Stream.of(link), nodes.stream()).toArray());
+    private record Program(Release release, Class<?> main) {
+    }
+
+    private ReleasedClient(Child process) {
+        this.process = process;
         output = new BufferedReader(new InputStreamReader(process.output(), UTF_8));
     }
 
-    static void compile(Path classes) throws IOException {
-        Path sources = Project.MODULE.resolve("src/test/java");
-        Path main = sources.resolve(Client.class.getName().replace('.', '/') + ".java");
-        assertThat(Javac.compile(List.of(main), Project.withLibraries(Release.jar()), classes, "-sourcepath", sources.toString()))
-                .isEmpty();
+    static ReleasedClient of(Release release, Class<?> main, Link link, List<EndpointAddress> nodes) throws IOException {
+        return new ReleasedClient(Child.start(Project.withLibraries(classes(new Program(release, main)), release.jar()), main.getName(),
+                Stream.concat(Stream.of(link), nodes.stream()).toArray()));
     }
 
-    void run(Client.Step step) throws IOException {
+    private static synchronized Path classes(Program program) throws IOException {
+        if (!COMPILED.containsKey(program)) {
+            Path jar = program.release.jar();
+            Path classes = Files.createTempDirectory(jar.getParent(), "client");
+            Path sources = Project.MODULE.resolve("src/test/java");
+            Path main = sources.resolve(program.main.getName().replace('.', '/') + ".java");
+            assertThat(Javac.compile(List.of(main), Project.withLibraries(jar), classes, "-sourcepath", sources.toString())).isEmpty();
+            COMPILED.put(program, classes);
+        }
+        return COMPILED.get(program);
+    }
+
+    void run(Enum<?> step) throws IOException {
         begin(step);
         await(step);
     }
 
-    void begin(Client.Step step) {
+    void begin(Enum<?> step) {
         process.tell(step.name());
     }
 
-    void await(Client.Step step) throws IOException {
+    void await(Enum<?> step) throws IOException {
         assertThat(output.readLine()).as("the step that the released client completed; see its standard error").isEqualTo(step.name());
     }
 
