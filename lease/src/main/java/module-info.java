@@ -5,6 +5,7 @@ import org.jspecify.annotations.NullMarked;
 module io.leasehold.lease {
     requires com.google.common;
     requires jdk.jfr;
+    requires jdk.unsupported; // SIGHUP
     requires static micrometer.core; // an automatic module; there when a program uses the meters
     requires static transitive org.jspecify;
     requires transitive io.leasehold.rdma;

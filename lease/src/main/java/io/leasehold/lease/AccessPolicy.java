@@ -48,7 +48,7 @@ public interface AccessPolicy {
         return true;
     }
 
-    /// How much a principal may hold at the node. The node keeps the result while the principal holds anything.
+    /// How much a principal may hold at the node. The node asks again about once a second while the principal holds anything.
     default Quota quota(String principal) {
         return Quota.UNLIMITED;
     }

@@ -9,6 +9,7 @@ import io.leasehold.lease.internal.node.grant.LeaseRegister;
 import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.RdmaDevice;
 import io.leasehold.rdma.Rendezvous;
+import io.leasehold.rdma.text.FileWatch;
 import java.lang.System.Logger.Level;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -36,11 +37,13 @@ public final class MemoryNode implements AutoCloseable {
     private final NodeOptions options;
     private final NodeFabric fabric;
     private final NodeControl control;
+    private final FileWatch files;
     private final EndpointAddress address;
     private final EndpointAddress advertised;
     private final AtomicBoolean closed = new AtomicBoolean();
 
-    private MemoryNode(NodeOptions options, NodeSettings settings, NodeFabric fabric, NodeControl control) {
+    private MemoryNode(NodeOptions options, NodeSettings settings, NodeFabric fabric, NodeControl control, FileWatch files) {
+        this.files = files;
         this.options = options;
         this.fabric = fabric;
         this.control = control;
@@ -55,9 +58,10 @@ public final class MemoryNode implements AutoCloseable {
         return start(options, NodeSettings.DEFAULTS);
     }
 
-    /// As [#start(NodeOptions)], with TLS, an advertised address or pools.
+    /// As [#start(NodeOptions)], with TLS, an advertised address or pools. The node takes up changes to the files of its certificates and
+    /// tokens by itself; see [#reload].
     ///
-    /// @throws IllegalArgumentException if the pools do not fit the memory
+    /// @throws IllegalArgumentException if the pools do not fit the memory, or no client can accept the certificate
     public static MemoryNode start(NodeOptions options, NodeSettings settings) {
         return start(RdmaDevice.open(options.device(), settings.tls()), true, options, settings, null);
     }
@@ -81,15 +85,20 @@ public final class MemoryNode implements AutoCloseable {
         CompletableFuture<NodeControl> ready = new CompletableFuture<>();
         NodeFabric.Limits limits = new NodeFabric.Limits(LeaseRegister.ROUND_MAX, ControlConnection.COMPLETIONS_MAX);
         NodeFabric fabric = NodeFabric.open(device, owned, options, limits, request -> ready.join().onRequest(request));
+        FileWatch files = new FileWatch();
         try {
+            if (settings.tls().isEnabled()) {
+                files = settings.tls().watch(replication == null ? "" : AccessPolicy.NODE_PRINCIPAL);
+            }
             SecureRandom secret = new SecureRandom();
             NodeControl control = new NodeControl(options, settings.pools(), newEpoch(secret), new SplittableRandom(secret.nextLong()),
                     fabric, replication);
             control.start();
             ready.complete(control);
-            return new MemoryNode(options, settings, fabric, control);
+            return new MemoryNode(options, settings, fabric, control, files);
         } catch (RuntimeException | Error e) {
             ready.completeExceptionally(e);
+            files.close();
             fabric.close();
             throw e;
         }
@@ -187,6 +196,22 @@ public final class MemoryNode implements AutoCloseable {
         }
     }
 
+    /// Does at once what the node does by itself within a few seconds. It takes up changed files of certificates and tokens, ends the
+    /// sessions of withdrawn tokens and authorities, and asks its policy again about quotas and waiting requests.
+    ///
+    /// @return whether all files are in effect. The node keeps what it had in place of a bad one, and logs why.
+    /// @throws IllegalStateException if the node is closed, or its control thread does not answer
+    public boolean reload() {
+        boolean isCurrent = files.reload();
+        try {
+            control.reviewNow().orTimeout(COUNTS_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS).join();
+        } catch (CompletionException | CancellationException e) {
+            throw new IllegalStateException("the node at " + address + " is closed, or did not respond within "
+                    + COUNTS_TIMEOUT_MILLIS + " ms", e);
+        }
+        return isCurrent;
+    }
+
     /// Has the control thread look at the clock, which a test has moved.
     void tick() {
         control.tick();
@@ -199,6 +224,7 @@ public final class MemoryNode implements AutoCloseable {
         if (!closed.compareAndSet(false, true)) {
             return;
         }
+        files.close();
         if (!control.stop(STOP_TIMEOUT_MILLIS)) {
             LOG.log(Level.ERROR, "the control thread of the node at {0} did not end in {1} ms; its device objects are closed all "
                     + "the same", address, STOP_TIMEOUT_MILLIS);

@@ -30,6 +30,8 @@ public final class NodeMain {
     private static final int EXIT_USAGE = 2;
     private static final Duration RENDEZVOUS_TIMEOUT = Duration.ofSeconds(5);
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(15);
+    /// Signals belong to the process. Until its node has started there is nothing to reload.
+    private static volatile Runnable onHangup = () -> { };
 
     private NodeMain() {
     }
@@ -38,6 +40,7 @@ public final class NodeMain {
     public static void main(String[] arguments) {
         CountDownLatch asked = new CountDownLatch(1);
         CountDownLatch done = new CountDownLatch(1);
+        Hangup.handle(() -> onHangup.run());
         // A signal ends the JVM only when this has returned, and a hung disk or policy must not prevent that.
         Runtime.getRuntime().addShutdownHook(new Thread(() -> {
             asked.countDown();
@@ -99,7 +102,7 @@ public final class NodeMain {
                 err.println("leasehold node: warning: the node listens at " + parsed.device().host() + " without authentication, so whoever"
                         + " reaches it may read and change all data; see --tls-cert with --tokens or --tls-ca");
             }
-            run(parsed, settings, memcached, start, in, out, asked);
+            run(parsed, settings, memcached, start, in, out, err, asked);
             return 0;
         } catch (CompletionException e) {
             err.println("leasehold node: the node has failed: "
@@ -115,17 +118,33 @@ public final class NodeMain {
     }
 
     private static void run(NodeArguments arguments, NodeSettings settings, @Nullable MemcachedConf memcached,
-            BiFunction<NodeOptions, NodeSettings, MemoryNode> start, InputStream in, PrintStream out, CountDownLatch asked) {
+            BiFunction<NodeOptions, NodeSettings, MemoryNode> start, InputStream in, PrintStream out, PrintStream err,
+            CountDownLatch asked) {
         NodeOptions options = arguments.options();
         Path data = arguments.data();
         // First, so that a node does not come up where nobody would find it.
-        try (Rendezvous rendezvous = memcached == null ? null : Rendezvous.memcached(memcached, arguments.cluster(), RENDEZVOUS_TIMEOUT);
+        try (WatchedPolicy policy = options.policy() instanceof WatchedPolicy watched ? watched : null;
+                Rendezvous rendezvous = memcached == null ? null : Rendezvous.memcached(memcached, arguments.cluster(), RENDEZVOUS_TIMEOUT);
                 DurableNode durable = data == null ? null : DurableNode.start(options, settings, data, arguments.members());
                 MemoryNode unlessDurable = durable == null ? start.apply(options, settings) : null) {
             MemoryNode node = durable != null ? durable.node() : Objects.requireNonNull(unlessDurable);
+            onHangup = () -> reload(node, policy, err);
             try (NodeMonitor monitor = arguments.setup().http().map(at -> monitors().start(node, options, settings, at)).orElse(null)) {
                 serve(arguments, node, durable != null ? durable.whenEnded() : node.whenEnded(), rendezvous, monitor, in, out, asked);
             }
+        } finally {
+            onHangup = () -> { };
+        }
+    }
+
+    private static void reload(MemoryNode node, @Nullable WatchedPolicy policy, PrintStream err) {
+        try {
+            // The policy comes first, so that the node applies its quotas.
+            boolean hasPolicy = policy == null || policy.reload();
+            err.println("leasehold node: SIGHUP: " + (node.reload() && hasPolicy ? "the certificates, tokens and policy are up to date"
+                    : "not all files were taken up"));
+        } catch (IllegalStateException e) {
+            err.println("leasehold node: SIGHUP: " + e.getMessage());
         }
     }
 

@@ -55,9 +55,9 @@ record NodeSetup(Map<NodeFlag, String> values) {
                 .withMaxQueuePairs(Math.max(device.maxQueuePairs(), QUEUE_PAIRS_PER_SESSION * sessions)));
     }
 
-    /// Reads the policy file.
+    /// Reads the policy file, and watches it until the caller closes the [WatchedPolicy].
     AccessPolicy policy() {
-        return get(NodeFlag.POLICY, Path::of).<AccessPolicy>map(PolicyFile::read).orElse(AccessPolicy.ALLOW_ALL);
+        return get(NodeFlag.POLICY, Path::of).<AccessPolicy>map(WatchedPolicy::of).orElse(AccessPolicy.ALLOW_ALL);
     }
 
     /// Checks what needs no file.

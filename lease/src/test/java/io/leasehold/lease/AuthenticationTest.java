@@ -12,6 +12,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Failed;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.Link;
+import io.leasehold.rdma.RdmaDevice;
 import io.leasehold.rdma.Tls;
 import io.leasehold.testkit.Await;
 import io.leasehold.testsupport.Certificates;
@@ -166,7 +167,9 @@ final class AuthenticationTest {
     void anExpiredCertificateIsRefusedOnEitherSide() {
         Tls expired = holding(authority.issue("bob", "IP:127.0.0.1", -1)).build();
         assertRefused(node, expired, "certificate");
-        try (MemoryNode old = start(expired)) {
+        // A node checks its certificate at its start, unless the device is the caller's.
+        NodeOptions options = NodeOptions.ofMemory(32 << 20);
+        try (RdmaDevice device = RdmaDevice.open(options.device(), expired); MemoryNode old = MemoryNode.start(device, options)) {
             assertRefused(old, bob, "validity check failed");
         }
     }

@@ -1,6 +1,7 @@
 package io.leasehold.rdma;
 
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 
 /// A peer that wants to connect, as seen by a [ConnectionHandler]. It must be answered once, by any thread, within the peer's
 /// time-out; a request that is not answered is rejected when that has passed.
@@ -14,6 +15,12 @@ public interface ConnectionRequest {
     /// Who the peer has proved to be. It is empty if the device does not [authenticate][Tls#authenticates], and on the local link.
     default Optional<String> principal() {
         return Optional.empty();
+    }
+
+    /// Returns a quick, thread-safe test of whether the proof of [#principal] still holds. It fails once the peer's token, or the authority
+    /// of its certificate, is [withdrawn][Tls#watch].
+    default BooleanSupplier admission() {
+        return () -> true;
     }
 
     /// Connects `queuePair` (RESET or INIT; receives may have been posted in INIT) to the peer and takes it to RTS.

@@ -3,29 +3,32 @@ package io.leasehold.rdma;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.leasehold.rdma.internal.tls.Handshake;
+import io.leasehold.rdma.internal.tls.Keys;
 import io.leasehold.rdma.internal.tls.Pem;
 import io.leasehold.rdma.internal.tls.ServerCertificate;
-import java.io.IOException;
+import io.leasehold.rdma.text.FileWatch;
+import java.lang.System.Logger.Level;
 import java.nio.file.Path;
-import java.security.GeneralSecurityException;
-import java.security.KeyStore;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import javax.net.ssl.KeyManagerFactory;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
-import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
 
-/// How a device secures its TCP connections with TLS 1.3, and how its peers prove who they are. Immutable.
+/// How a device secures its TCP connections with TLS 1.3, and how its peers prove who they are. Thread-safe.
 ///
 /// ```java
 /// Tls client = Tls.builder().trust(Path.of("ca.pem")).token(System.getenv("LEASEHOLD_TOKEN")).build();
@@ -34,25 +37,50 @@ import org.jspecify.annotations.Nullable;
 ///
 /// TLS carries all traffic of the TCP link. Over shared memory and RDMA it carries only the set-up of each connection. Devices of one JVM
 /// that have the same instance trust each other, and use the local link without authentication.
+///
+/// An instance changes only while a node uses it: the node [watches][#watch] its files.
 public final class Tls {
     /// Connections are neither encrypted nor authenticated.
-    public static final Tls NONE = new Tls(null, null, false, Map.of(), null);
+    public static final Tls NONE = new Tls(null, new AtomicReference<>(Map.of()), Sources.NONE, null);
+    private static final System.Logger LOG = System.getLogger(Tls.class.getName());
     private static final int TOKEN_BYTES_MIN = 16;
     private static final int PRINCIPAL_BYTES_MAX = 255;
 
-    private final @Nullable SSLContext context;
-    private final @Nullable X509Certificate certificate;
-    private final boolean acceptsCertificates;
+    /// `null` for [#NONE]. A watch replaces what it holds, and also the map of principals.
+    private final @Nullable AtomicReference<Keys> keys;
     /// By the digests of the tokens, so the time of a lookup tells nothing about them.
-    private final Map<String, String> principals;
+    private final AtomicReference<Map<String, String>> principals;
+    private final Sources sources;
     private final @Nullable String token;
 
-    private Tls(@Nullable SSLContext context, @Nullable X509Certificate certificate, boolean acceptsCertificates,
-            Map<String, String> principals, @Nullable String token) {
-        this.context = context;
-        this.certificate = certificate;
-        this.acceptsCertificates = acceptsCertificates;
+    /// What the builder was given.
+    ///
+    /// @param own the files of the chain and of the key, or none
+    /// @param authorities one file, or none
+    /// @param principals those whose tokens are in no file
+    private record Sources(List<Path> own, List<Path> authorities, List<Path> tokens, Map<String, String> principals) {
+        static final Sources NONE = new Sources(List.of(), List.of(), List.of(), Map.of());
+
+        Keys readKeys() {
+            Builder builder = new Builder().certificate(own.getFirst(), own.getLast());
+            authorities.forEach(builder::trust);
+            return builder.keys();
+        }
+
+        /// A file may have lost its last token, since the listener goes on demanding a proof.
+        Map<String, String> readPrincipals() {
+            Builder builder = new Builder();
+            builder.principals.putAll(principals);
+            tokens.forEach(builder::readTokens);
+            return Map.copyOf(builder.principals);
+        }
+    }
+
+    private Tls(@Nullable AtomicReference<Keys> keys, AtomicReference<Map<String, String>> principals, Sources sources,
+            @Nullable String token) {
+        this.keys = keys;
         this.principals = principals;
+        this.sources = sources;
         this.token = token;
     }
 
@@ -63,18 +91,18 @@ public final class Tls {
 
     /// Whether this is not [#NONE].
     public boolean isEnabled() {
-        return context != null;
+        return keys != null;
     }
 
     /// Whether the device has a certificate, which it needs to listen.
     public boolean hasCertificate() {
-        return certificate != null;
+        return !sources.own.isEmpty();
     }
 
     /// The principal that the device's own certificate stands for, if it has a common name.
     public Optional<String> commonName() {
         try {
-            return certificate == null ? Optional.empty() : Optional.of(Handshake.commonName(certificate));
+            return hasCertificate() ? Optional.of(Handshake.commonName(keys().get().chain().getFirst())) : Optional.empty();
         } catch (SSLException _) {
             return Optional.empty();
         }
@@ -82,22 +110,84 @@ public final class Tls {
 
     /// When peers stop accepting the device's own certificate, if it has one.
     public Optional<Instant> expiry() {
-        return Optional.ofNullable(certificate).map(List::of).map(ServerCertificate::expiry);
+        return hasCertificate() ? Optional.of(ServerCertificate.expiry(keys().get().chain())) : Optional.empty();
     }
 
     /// Whether a listener takes the certificates of its CA as proof.
     public boolean acceptsCertificates() {
-        return acceptsCertificates;
+        return !sources.authorities.isEmpty();
     }
 
     /// Whether a listener admits only peers that prove who they are. Otherwise it only encrypts.
     public boolean authenticates() {
-        return acceptsCertificates || !principals.isEmpty();
+        return acceptsCertificates() || !sources.tokens.isEmpty() || !sources.principals.isEmpty();
     }
 
     /// The principal for whom a listener accepts a token.
     public Optional<String> principalOf(String presented) {
-        return Optional.ofNullable(principals.get(digest(presented)));
+        return Optional.ofNullable(principals.get().get(digest(presented)));
+    }
+
+    /// Returns a quick test of whether a listener still accepts a token for `principal`. The test does not keep the token.
+    public BooleanSupplier admission(String principal, String presented) {
+        String digest = digest(presented);
+        return () -> principal.equals(principals.get().get(digest));
+    }
+
+    /// Returns a quick test of whether a listener still trusts the authority that vouches for a peer's chain now. Expiry does not count.
+    public BooleanSupplier admission(List<X509Certificate> presented) {
+        Optional<X509Certificate> authority = keys().get().authorityOf(presented);
+        return () -> authority.filter(keys().get()::trusts).isPresent();
+    }
+
+    /// Checks that clients can accept the certificate, and keeps this instance up to date with its files until the result is closed.
+    /// Each node does this by itself. The certificate, its key and the authorities change together, and the tokens by themselves.
+    ///
+    /// @param member the principal as which the listener dials others that trust the same authorities, or empty. If its certificate is
+    ///        good for that now, a renewed one must be too.
+    /// @throws IllegalArgumentException if no client can accept the certificate
+    /// @throws IllegalStateException if there is no certificate
+    public FileWatch watch(String member) {
+        if (!hasCertificate()) {
+            throw new IllegalStateException("only a listener with a certificate can watch its files");
+        }
+        AtomicBoolean isMember = new AtomicBoolean();
+        FileWatch watch = new FileWatch();
+        watch.add("certificates", Stream.concat(sources.own.stream(), sources.authorities.stream()).toList(), () -> {
+            Keys next = sources.readKeys();
+            // A certificate that has expired in use does not keep an authority from being withdrawn.
+            if (!next.chain().equals(keys().get().chain())) {
+                checkServes(next);
+            }
+            if (isMember.get()) {
+                next.defectAsPeer(member).ifPresent(defect -> {
+                    throw new IllegalArgumentException(refusalByMembers(defect));
+                });
+            }
+            return () -> keys().set(next);
+        });
+        watch.add("tokens", sources.tokens, () -> {
+            Map<String, String> next = sources.readPrincipals();
+            return () -> principals.set(next);
+        });
+        checkServes(keys().get());
+        if (acceptsCertificates() && token == null && commonName().equals(Optional.of(member))) {
+            keys().get().defectAsPeer(member).ifPresentOrElse(defect -> LOG.log(Level.WARNING, refusalByMembers(defect)),
+                    () -> isMember.set(true));
+        }
+        watch.start();
+        return watch;
+    }
+
+    private void checkServes(Keys candidate) {
+        ServerCertificate.defect(candidate.chain(), Instant.now()).ifPresent(defect -> {
+            throw new IllegalArgumentException("no client can accept the certificate in " + sources.own.getFirst() + ": " + defect);
+        });
+    }
+
+    private String refusalByMembers(String defect) {
+        return "members that trust " + sources.authorities.getFirst() + " would refuse the certificate in " + sources.own.getFirst() + ": "
+                + defect;
     }
 
     /// The token that the device presents when it dials.
@@ -107,18 +197,21 @@ public final class Tls {
 
     /// The same with another token. [#NONE] becomes a client that trusts the JDK's authorities, since a token never travels without TLS.
     public Tls withToken(String secret) {
-        return isEnabled() ? new Tls(context, certificate, acceptsCertificates, principals, checkToken(secret))
-                : builder().token(secret).build();
+        return isEnabled() ? new Tls(keys, principals, sources, checkToken(secret)) : builder().token(secret).build();
     }
 
-    /// The JDK's context with the certificate and the trusted authorities.
+    /// The JDK's context with the current certificate and the trusted authorities.
     ///
     /// @throws IllegalStateException if this is [#NONE]
     public SSLContext context() {
-        if (context == null) {
+        return keys().get().context();
+    }
+
+    private AtomicReference<Keys> keys() {
+        if (keys == null) {
             throw new IllegalStateException("TLS is not enabled");
         }
-        return context;
+        return keys;
     }
 
     /// Whether an authenticated principal may have this name: 1 to 255 bytes without control characters.
@@ -157,6 +250,10 @@ public final class Tls {
         private List<X509Certificate> authorities = List.of();
         private final Map<String, String> principals = new HashMap<>();
         private @Nullable String token;
+        private List<Path> ownFiles = List.of();
+        private List<Path> authorityFiles = List.of();
+        private final List<Path> tokenFiles = new ArrayList<>();
+        private final Map<String, String> givenPrincipals = new HashMap<>();
 
         private Builder() {
         }
@@ -168,14 +265,16 @@ public final class Tls {
         /// @param keyFile PEM: its RSA, EC or EdDSA key, unencrypted; it may be the same file
         public Builder certificate(Path chainFile, Path keyFile) {
             List<X509Certificate> read = Pem.certificates(chainFile);
-            key = Pem.privateKey(keyFile, read.getFirst().getPublicKey());
+            key = Pem.privateKey(keyFile, Pem.publicKey(chainFile, read.getFirst()));
             chain = read;
+            ownFiles = List.of(chainFile, keyFile);
             return this;
         }
 
         /// Trusts only the authorities in a PEM file. A node then also admits each client that has a certificate from one of them.
         public Builder trust(Path authoritiesFile) {
             authorities = Pem.certificates(authoritiesFile);
+            authorityFiles = List.of(authoritiesFile);
             return this;
         }
 
@@ -187,67 +286,46 @@ public final class Tls {
 
         /// Has a node admit the client that presents `secret` as `principal`. A principal may have several tokens.
         public Builder acceptToken(String principal, String secret) {
-            return acceptDigest(principal, digest(checkToken(secret)));
+            String digest = digest(checkToken(secret));
+            acceptDigest(principal, digest);
+            givenPrincipals.put(digest, principal);
+            return this;
         }
 
         /// Calls [#acceptToken] for each line `PRINCIPAL TOKEN` of a file. In place of a token it may have `sha256:` and the token's
         /// digest.
         public Builder acceptTokens(Path file) {
             int before = principals.size();
-            TokenFile.read(file, this::acceptToken, this::acceptDigest);
+            readTokens(file);
             if (principals.size() == before) {
                 // The node would admit everybody.
                 throw new IllegalArgumentException(file + " has no token");
             }
+            tokenFiles.add(file);
             return this;
         }
 
-        private Builder acceptDigest(String principal, String digest) {
+        private void readTokens(Path file) {
+            TokenFile.read(file, (principal, secret) -> acceptDigest(principal, digest(checkToken(secret))), this::acceptDigest);
+        }
+
+        private void acceptDigest(String principal, String digest) {
             if (!isPrincipal(principal) || !digest.matches("[0-9a-f]{64}")) {
                 throw new IllegalArgumentException("a principal must have 1 to 255 bytes of text, and a digest 64 hexadecimal digits");
             }
             if (!principals.computeIfAbsent(digest, _ -> principal).equals(principal)) {
                 throw new IllegalArgumentException("another principal has the same token");
             }
-            return this;
         }
 
         /// Returns the settings, which any number of devices may share.
         public Tls build() {
-            try {
-                SSLContext context = SSLContext.getInstance("TLSv1.3");
-                context.init(keys().getKeyManagers(), trusted().getTrustManagers(), null);
-                return new Tls(context, chain.isEmpty() ? null : chain.getFirst(), !authorities.isEmpty(), Map.copyOf(principals), token);
-            } catch (GeneralSecurityException | IOException e) {
-                throw new IllegalArgumentException("the certificates cannot be used: " + e.getMessage(), e);
-            }
+            return new Tls(new AtomicReference<>(keys()), new AtomicReference<>(Map.copyOf(principals)),
+                    new Sources(ownFiles, authorityFiles, List.copyOf(tokenFiles), Map.copyOf(givenPrincipals)), token);
         }
 
-        private KeyManagerFactory keys() throws GeneralSecurityException, IOException {
-            KeyStore store = emptyStore();
-            if (key != null) {
-                store.setKeyEntry("own", key, new char[0], chain.toArray(X509Certificate[]::new));
-            }
-            KeyManagerFactory keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
-            keys.init(store, new char[0]);
-            return keys;
-        }
-
-        private TrustManagerFactory trusted() throws GeneralSecurityException, IOException {
-            KeyStore store = emptyStore();
-            for (X509Certificate authority : authorities) {
-                store.setCertificateEntry("authority " + store.size(), authority);
-            }
-            TrustManagerFactory trusted = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-            trusted.init(authorities.isEmpty() ? null : store);
-            return trusted;
-        }
-
-        /// The store never leaves memory. PKCS12 would spend a tenth of a second on deriving a key to protect it.
-        private static KeyStore emptyStore() throws GeneralSecurityException, IOException {
-            KeyStore store = KeyStore.getInstance("JKS");
-            store.load(null, null);
-            return store;
+        private Keys keys() {
+            return new Keys(chain, key, authorities);
         }
     }
 }

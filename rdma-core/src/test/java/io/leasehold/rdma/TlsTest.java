@@ -71,6 +71,28 @@ final class TlsTest {
                         .withMessageNotContaining(key.substring(40, 60)));
     }
 
+    @ParameterizedTest
+    @CsvSource({"rsa-pss -pkeyopt rsa_keygen_bits:1024, RSA-PSS", "ec -pkeyopt ec_paramgen_curve:brainpoolP256r1, EC on brainpoolP256r1",
+        "ec -pkeyopt ec_paramgen_curve:secp256k1, EC on secp256k1", "ec -pkeyopt ec_paramgen_curve:brainpoolP256t1, EC on an unknown",
+        "ec -pkeyopt ec_paramgen_curve:P-256 -pkeyopt ec_param_enc:explicit, EC on an unknown or unnamed", "rsa:512, RSA with 512 bits"})
+    void aKeyOfAnUnsupportedTypeIsNamed(String algorithm, String type) throws IOException {
+        issue(algorithm);
+        assertThatIllegalArgumentException().isThrownBy(() -> load("chain", "key")).withMessageContaining("unsupported type " + type);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"ed25519", "ec -pkeyopt ec_paramgen_curve:P-521", "rsa:1024"})
+    void aBinaryFormIsNamed(String algorithm) throws IOException {
+        issue(algorithm);
+        openssl("pkcs12 -export -in chain -inkey key -passout pass: -out bundle");
+        openssl("x509 -in chain -outform DER -out chain.bin");
+        openssl("pkey -in key -outform DER -out key.bin");
+        Map.of("bundle", "is in PKCS#12 form", "chain.bin", "is in DER form", "key.bin", "is in DER form").forEach((file, form) -> {
+            assertThatIllegalArgumentException().isThrownBy(() -> load(file, "key")).withMessageContaining(file + " " + form);
+            assertThatIllegalArgumentException().isThrownBy(() -> load("chain", file)).withMessageContaining(file + " " + form);
+        });
+    }
+
     @Test
     void aTokenNeedsNoAuthorityOfItsOwn() {
         assertThat(Tls.NONE.withToken(TOKEN).isEnabled()).isTrue();

@@ -6,12 +6,14 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 
 /// A certificate authority that `openssl` runs, so that tests and benchmarks read the same PEM files as users do.
 public final class Certificates {
     private final Path directory;
+    private final boolean isIntermediate;
 
     /// The PEM files of one holder.
     public record Pair(Path certificate, Path key) {
@@ -19,6 +21,7 @@ public final class Certificates {
 
     /// Creates a new authority in a directory of its own below `parent`.
     public Certificates(Path parent) {
+        isIntermediate = false;
         try {
             directory = Files.createTempDirectory(parent, "ca");
         } catch (IOException e) {
@@ -26,6 +29,22 @@ public final class Certificates {
         }
         openssl("req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2 -keyout ca.key -out ca.pem",
                 "-subj", "/CN=" + directory.getFileName());
+    }
+
+    private Certificates(Pair own) throws IOException {
+        isIntermediate = true;
+        directory = own.certificate().getParent();
+        Files.copy(own.certificate(), directory.resolve("ca.pem"));
+        Files.copy(own.key(), directory.resolve("ca.key"));
+    }
+
+    /// Creates an authority below this one, whose certificate follows each that it issues in the same file.
+    public Certificates intermediate(int days) {
+        try {
+            return new Certificates(issueWith("intermediate", "basicConstraints=critical,CA:TRUE", days));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     /// The authority's own certificate.
@@ -43,13 +62,21 @@ public final class Certificates {
     /// @param hosts the subject's alternative names, in the notation of `openssl`
     /// @param days negative for a certificate that has expired
     public Pair issue(String commonName, String hosts, int days) {
+        return issueWith(commonName, "subjectAltName=" + hosts, days);
+    }
+
+    /// Issues a certificate with any extensions, which are lines in the notation of `openssl`.
+    public Pair issueWith(String commonName, String extensions, int days) {
         try {
             Path own = Files.createTempDirectory(directory, "holder");
-            Files.writeString(own.resolve("extensions"), "subjectAltName=" + hosts + "\n");
+            Files.writeString(own.resolve("extensions"), extensions + "\n");
             openssl("req -new -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout %1$s/key.pem -out %1$s/request"
                     .formatted(own.getFileName()), "-subj", "/CN=" + commonName);
             openssl("x509 -req -CA ca.pem -CAkey ca.key -CAcreateserial -in %1$s/request -extfile %1$s/extensions -out %1$s/certificate.pem"
                     .formatted(own.getFileName()), "-days", String.valueOf(days));
+            if (isIntermediate) {
+                Files.write(own.resolve("certificate.pem"), Files.readAllBytes(authority()), StandardOpenOption.APPEND);
+            }
             return new Pair(own.resolve("certificate.pem"), own.resolve("key.pem"));
         } catch (IOException e) {
             throw new UncheckedIOException(e);

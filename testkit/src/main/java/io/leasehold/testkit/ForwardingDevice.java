@@ -12,6 +12,7 @@ import io.leasehold.rdma.QueuePairAddress;
 import io.leasehold.rdma.RdmaDevice;
 import io.leasehold.rdma.ResourceCounts;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /// A device that forwards calls to another one, so that a test's wrapper overrides only what it changes. Thread-safe.
@@ -90,6 +91,11 @@ public abstract class ForwardingDevice implements RdmaDevice {
         @Override
         public Optional<String> principal() {
             return request.principal();
+        }
+
+        @Override
+        public BooleanSupplier admission() {
+            return request.admission();
         }
 
         @Override

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.abort;
 
 import io.leasehold.testkit.Await;
 import io.leasehold.testsupport.Certificates;
+import io.leasehold.testsupport.Jvm;
 import io.leasehold.testsupport.Ports;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -85,6 +86,30 @@ final class NodeCommandTest {
             node.process().toHandle().destroy();
             assertThat(node.process().waitFor()).isEqualTo(ENDED_BY_SIGTERM);
         }
+    }
+
+    @Test
+    void sighupReloadsTheFiles_andDoesNotEndTheNode() throws Exception {
+        Path policy = Files.writeString(directory.resolve("policy"), "* write m");
+        Process node = Jvm.of(LeaseholdMain.class).shortLived().arguments("node", "--memory", "64m", "--until-stdin-closes", "--policy",
+                policy.toString()).builder().redirectErrorStream(true).start();
+        try (Shell.Node started = new Shell.Node(node, awaitLine(node, "leasehold node 0 at"))) {
+            Shell shell = new Shell(started.address());
+            shell.ok("put", "m", "k", "v");
+            Files.writeString(policy, "* raed m");
+            program("", "sh", "-c", "kill -HUP " + node.pid());
+            assertThat(awaitLine(node, "keeps the previous policy")).contains("policy, line 1: ");
+            assertThat(awaitLine(node, "SIGHUP")).endsWith("not all files were taken up");
+            Files.writeString(policy, "* read m");
+            program("", "sh", "-c", "kill -HUP " + node.pid());
+            assertThat(awaitLine(node, "SIGHUP")).endsWith("up to date");
+            shell.fails(4, "does not allow", "put", "m", "k", "w");
+            assertThat(shell.ok("get", "m", "k")).isEqualTo("v");
+        }
+    }
+
+    private static String awaitLine(Process process, String part) {
+        return process.inputReader(UTF_8).lines().filter(line -> line.contains(part)).findFirst().orElseThrow();
     }
 
     /// Whether the server closes the connection without a response within `millis`; 0 waits for ever.

@@ -100,7 +100,7 @@ final class ConnectionDesk {
 
     private void connectControl(ConnectionRequest request, ConnectionHello hello) {
         ControlConnection connection = new ControlConnection(serials.incrementAndGet(), hello.session(), request.principal(),
-                touched::add, fabric.controlDomain(), fabric.controlCompletions());
+                request.admission(), touched::add, fabric.controlDomain(), fabric.controlCompletions());
         String refusal = decide(() -> add(connection));
         if (refusal != null) {
             connection.close();

@@ -13,6 +13,7 @@ import io.leasehold.lease.internal.node.fabric.NodeFabric;
 import io.leasehold.lease.internal.node.grant.LeaseCommit;
 import io.leasehold.lease.internal.node.grant.LeaseRegister;
 import io.leasehold.lease.internal.node.grant.NodeSession;
+import io.leasehold.lease.internal.node.grant.Permissions;
 import io.leasehold.lease.internal.node.memory.Allocation;
 import io.leasehold.lease.internal.node.memory.NodeMemory;
 import io.leasehold.lease.internal.node.memory.PoolSize;
@@ -39,6 +40,8 @@ public final class NodeControl implements ControlLoop.Turns {
     /// Between two steps of tidying that nobody waits for, this thread sleeps. When leases end, there may be millions of blocks to reclaim;
     /// the threads that serve data requests yield, and would hardly run beside one that computes for seconds.
     private static final long TIDY_PAUSE_NANOS = 150_000;
+    /// As long as a call connection reuses the policy's consent.
+    private static final long REVIEW_NANOS = 1_000_000_000;
 
     private static final System.Logger LOG = System.getLogger(NodeControl.class.getName());
 
@@ -54,6 +57,8 @@ public final class NodeControl implements ControlLoop.Turns {
     private final RequestDesk requests;
     private final ConnectionDesk connections;
     private final ControlLoop loop;
+    private final Permissions permissions;
+    private long reviewedNanos;
     private final Closer closer = new Closer();
     /// When the next step of tidying is due, if nothing happens before.
     private long tidyNanos = Long.MAX_VALUE;
@@ -67,6 +72,8 @@ public final class NodeControl implements ControlLoop.Turns {
         this.fabric = fabric;
         clock = options.clock();
         wheel = new TimingWheel<>(clock.getAsLong());
+        permissions = new Permissions(options.policy());
+        reviewedNanos = clock.getAsLong();
         leases = new LeaseRegister(options, wheel, chance);
         // Sessions need memory, and memory that is freed needs sessions: the one reference that goes backwards.
         memory = new MemoryDesk(options, new NodeMemory(fabric.memory(), pools, chance), new CallTargets(fabric.memory()),
@@ -133,6 +140,22 @@ public final class NodeControl implements ControlLoop.Turns {
         return loop.ask(this::turn);
     }
 
+    /// Has changed tokens, authorities and policies take effect now, instead of within a second.
+    public CompletableFuture<Boolean> reviewNow() {
+        return loop.ask(() -> {
+            review();
+            return turn();
+        });
+    }
+
+    /// Applies the current tokens, authorities and policy to what the node has decided earlier.
+    private void review() {
+        reviewedNanos = clock.getAsLong();
+        sessions.endWithdrawn();
+        sessions.quotas().refresh();
+        sessions.all().forEach(session -> leases.refuseForbidden(session, permissions));
+    }
+
     /// Waits until the connections are closed that have ended.
     ///
     /// @return whether they are, in time
@@ -167,6 +190,9 @@ public final class NodeControl implements ControlLoop.Turns {
         wheel.expire(now, due);
         due.forEach(Runnable::run);
         due.clear();
+        if (now - reviewedNanos >= REVIEW_NANOS) {
+            review();
+        }
         more |= sessions.activateNext();
         commit.run();
         connections.flush();

@@ -35,6 +35,17 @@ final class Quotas {
         }
     }
 
+    /// Asks the policy again for the quota of each account.
+    void refresh() {
+        accounts.forEach((principal, account) -> {
+            try {
+                account.setQuota(Objects.requireNonNull(policy.quota(principal)));
+            } catch (RuntimeException | Error e) {
+                LOG.log(System.Logger.Level.DEBUG, "the access policy failed; the principal keeps its quota", e);
+            }
+        });
+    }
+
     /// The most control connections that a principal may have, with and without sessions.
     long connectionsMax(String principal) {
         try {

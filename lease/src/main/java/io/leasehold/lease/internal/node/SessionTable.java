@@ -34,6 +34,7 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
@@ -48,6 +49,7 @@ final class SessionTable {
     /// The control thread looks once a second at least. If it comes so much later, the machine had no time for the node, or was
     /// suspended.
     private static final long ABSENCE_NANOS = 1_500_000_000;
+    private static final String WITHDRAWN = "the client's token, or the authority of its certificate, was withdrawn";
 
     private static final System.Logger LOG = System.getLogger(SessionTable.class.getName());
 
@@ -125,6 +127,9 @@ final class SessionTable {
         if (hello.nodeEpochExpected() != 0 && hello.nodeEpochExpected() != epoch) {
             throw new RefusedException(Reason.UNAVAILABLE, "the node was started anew: what the session had there is gone");
         }
+        if (!connection.admission().getAsBoolean()) {
+            throw new RefusedException(Reason.NOT_PERMITTED, WITHDRAWN);
+        }
         String principal = connection.principal().orElse(hello.principal());
         if (!hello.principal().isEmpty() && !hello.principal().equals(principal)) {
             throw new RefusedException(Reason.NOT_PERMITTED, "the client has proved to be '" + principal + "', and claims to be another");
@@ -140,6 +145,7 @@ final class SessionTable {
             old.fail();
         }
         session.connection = connection;
+        session.admission = connection.admission();
         connection.attach(session);
         seen(session, clock.getAsLong());
         return new Welcome(epoch, options.node(), options.sessionTerm().toNanos(), options.maxTerm().toNanos(),
@@ -406,6 +412,14 @@ final class SessionTable {
     }
 
     // ---- ending
+
+    /// Ends the sessions whose proof no longer holds.
+    void endWithdrawn() {
+        List<NodeSession> withdrawn = sessions.values().stream().filter(session -> !session.admission.getAsBoolean()).toList();
+        withdrawn.forEach(session -> end(session, WITHDRAWN));
+        withdrawn.stream().map(session -> session.principal).distinct()
+                .forEach(principal -> LOG.log(Level.INFO, "ended sessions of {0}: {1}", principal, WITHDRAWN));
+    }
 
     /// Ends a session: its leases, then its queue pairs, its lease words and its memory.
     ///

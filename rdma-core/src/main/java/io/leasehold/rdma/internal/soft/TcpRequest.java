@@ -11,6 +11,7 @@ import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /// A connection request from another process: an open connection whose dialler waits for an [Answer].
@@ -56,6 +57,11 @@ final class TcpRequest implements ConnectionRequest, PendingConnection {
     @Override
     public Optional<String> principal() {
         return connection.channel() instanceof TlsChannel tls ? tls.socket().principal() : Optional.empty();
+    }
+
+    @Override
+    public BooleanSupplier admission() {
+        return connection.channel() instanceof TlsChannel tls ? tls.socket().admission() : () -> true;
     }
 
     @Override

@@ -15,6 +15,8 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import javax.naming.InvalidNameException;
 import javax.naming.ldap.LdapName;
@@ -39,6 +41,8 @@ public final class Handshake {
     private static final String PREFERRED_SUITE = "TLS_AES_128_GCM_SHA256";
     private static final byte HANDSHAKE_RECORD = 22;
     private static final int DRAINED_BYTES_MAX = 1 << 16;
+    /// Only its message tells that the JDK, or [#checkName], has refused the name.
+    private static final Pattern WRONG_NAME = Pattern.compile("No subject alternative|No name matching|Illegal given domain name");
 
     /// The peer has begun without TLS.
     public static final class PlainPeerException extends SSLException {
@@ -65,23 +69,43 @@ public final class Handshake {
         SSLEngine engine = tls.context().createSSLEngine(host.replaceAll("^\\[|\\]$", ""), port);
         engine.setUseClientMode(true);
         SSLParameters parameters = parameters(engine);
-        parameters.setEndpointIdentificationAlgorithm("HTTPS");
+        // The JDK's rule refuses each name with an underscore, and containers often have one.
+        boolean hasUnderscore = host.contains("_") && !host.contains(":");
+        parameters.setEndpointIdentificationAlgorithm(hasUnderscore ? null : "HTTPS");
         engine.setSSLParameters(parameters);
         TlsSocket socket = new TlsSocket(plain, new TlsRecords(engine, new byte[0]));
         String refusal;
         try {
             socket.handshake(deadlineNanos);
-            validCertificate(engine);
+            X509Certificate certificate = validCertificate(engine);
+            if (hasUnderscore) {
+                checkName(certificate, host);
+            }
             write(socket, tls.token().orElse(""));
             refusal = read(socket, deadlineNanos);
         } catch (SSLException e) {
-            throw new SSLHandshakeException("TLS failed (" + e.getMessage() + "); check that the node uses TLS, that each side trusts the"
-                    + " other's CA, and that both certificates are valid", e);
+            throw new SSLHandshakeException("TLS failed (" + e.getMessage() + "); " + advice(e, host), e);
         }
         if (!refusal.isEmpty()) {
             throw new SSLHandshakeException("the node refuses the client: " + refusal);
         }
         return socket;
+    }
+
+    private static void checkName(X509Certificate certificate, String host) throws SSLException {
+        try {
+            if (!ServerCertificate.lists(certificate, host)) {
+                throw new SSLException("No name matching " + host + " found");
+            }
+        } catch (CertificateException e) {
+            throw new SSLException("the names of the certificate are malformed", e);
+        }
+    }
+
+    private static String advice(SSLException failure, String host) {
+        return WRONG_NAME.matcher(String.valueOf(failure.getMessage())).find()
+                ? "dial a name or address that the node's certificate lists, or add " + host + " to its subjectAltName"
+                : "check that the node uses TLS, that each side trusts the other's CA, and that both certificates are valid";
     }
 
     /// Finds out who the peer is, if `tls` asks for that.
@@ -127,9 +151,16 @@ public final class Handshake {
     private static void authenticate(Tls tls, SSLEngine engine, TlsSocket socket, String token) throws IOException {
         try {
             if (!token.isEmpty()) {
-                socket.authenticateAs(tls.principalOf(token).orElseThrow(() -> new SSLException("the token is unknown")));
+                String principal = tls.principalOf(token).orElseThrow(() -> new SSLException("the token is unknown"));
+                socket.authenticateAs(principal, tls.admission(principal, token));
             } else if (tls.authenticates()) {
-                socket.authenticateAs(commonName(validCertificate(engine)));
+                String principal = commonName(validCertificate(engine));
+                BooleanSupplier admission =
+                        tls.admission(Stream.of(engine.getSession().getPeerCertificates()).map(X509Certificate.class::cast).toList());
+                if (!admission.getAsBoolean()) {
+                    throw new SSLPeerUnverifiedException("no trusted authority vouches for the certificate any more");
+                }
+                socket.authenticateAs(principal, admission);
             }
         } catch (SSLException e) {
             write(socket, e instanceof SSLPeerUnverifiedException

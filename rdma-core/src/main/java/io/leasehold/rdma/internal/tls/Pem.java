@@ -3,7 +3,10 @@ package io.leasehold.rdma.internal.tls;
 import io.leasehold.rdma.text.WordFile;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
 import java.math.BigInteger;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
@@ -17,13 +20,20 @@ import java.security.spec.PKCS8EncodedKeySpec;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
+import java.util.HexFormat;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
 /// Reads certificates and private keys from PEM files. The JDK's own decoder is still a preview.
 public final class Pem {
     private static final Pattern BLOCK = Pattern.compile("-----BEGIN ([A-Z0-9 ]{1,40})-----([^-]*+)(?:-----END \\1-----)?");
+    // How binary files begin, in hexadecimal. PKCS #12 is a sequence of version 3 and another sequence.
+    private static final Pattern PKCS12 = Pattern.compile("30(?:80|81..|82....|83......)02010330.*");
+    private static final Pattern DER = Pattern.compile("30(?:[0-7].|81..|82....)(?:30|02).*");
+    private static final Pattern JAVA_KEY_STORE = Pattern.compile("(?:feedfeed|cececece).*");
+    private static final int HEAD_BYTES = 12;
     private static final int INTEGER = 0x02;
     private static final int OCTET_STRING = 0x04;
     private static final int SEQUENCE = 0x30;
@@ -36,9 +46,26 @@ public final class Pem {
         List<MatchResult> blocks = BLOCK.matcher(WordFile.text(file, expected)).results()
                 .filter(block -> block.group(1).endsWith(labelEnd)).toList();
         if (blocks.isEmpty()) {
-            throw new IllegalArgumentException(file + " has no block -----BEGIN " + labelEnd + "-----; it should hold " + expected);
+            throw new IllegalArgumentException(file + " " + binaryForm(file).orElse("has no block -----BEGIN " + labelEnd + "-----")
+                    + "; it should hold " + expected);
         }
         return blocks;
+    }
+
+    private static Optional<String> binaryForm(Path file) {
+        // A second read of a pipe could wait for ever.
+        try (InputStream in = Files.isRegularFile(file) ? Files.newInputStream(file) : InputStream.nullInputStream()) {
+            String head = HexFormat.of().formatHex(in.readNBytes(HEAD_BYTES));
+            if (PKCS12.matcher(head).matches()) {
+                return Optional.of("is in PKCS#12 form, which `openssl pkcs12 -noenc -in FILE` converts");
+            }
+            if (DER.matcher(head).matches()) {
+                return Optional.of("is in DER form, which `openssl x509 -in FILE` or, for a key, `openssl pkey -in FILE` converts");
+            }
+            return JAVA_KEY_STORE.matcher(head).matches() ? Optional.of("is a Java key store") : Optional.empty();
+        } catch (IOException _) {
+            return Optional.empty();
+        }
     }
 
     private static byte[] content(Path file, MatchResult block) {
@@ -62,10 +89,27 @@ public final class Pem {
                 certificates.add((X509Certificate) CertificateFactory.getInstance("X.509")
                         .generateCertificate(new ByteArrayInputStream(content(file, block))));
             } catch (CertificateException e) {
-                throw new IllegalArgumentException(file + " has a damaged certificate: " + e.getMessage(), e);
+                // The JDK cannot even parse a certificate whose curve it does not know by name.
+                boolean isCurve = String.valueOf(e.getMessage()).matches("(?s).*(named curve|named ECParameters).*");
+                throw new IllegalArgumentException(isCurve ? unsupported(file, "EC on an unknown or unnamed curve")
+                        : file + " has a damaged certificate: " + e.getMessage(), e);
             }
         }
         return certificates;
+    }
+
+    /// The key of a certificate from `file`.
+    ///
+    /// @throws IllegalArgumentException if its type cannot sign a handshake
+    public static PublicKey publicKey(Path file, X509Certificate certificate) {
+        KeyTypes.unsupported(certificate.getPublicKey()).ifPresent(type -> {
+            throw new IllegalArgumentException(unsupported(file, type));
+        });
+        return certificate.getPublicKey();
+    }
+
+    private static String unsupported(Path file, String type) {
+        return file + " is for a key of the unsupported type " + type + "; " + KeyTypes.SUPPORTED;
     }
 
     /// The first private key of a file, in PKCS #8 or in the traditional form of RSA or EC keys.

@@ -10,6 +10,7 @@ import java.net.SocketOption;
 import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /// The blocking view of a TLS connection, as far as connection set-up uses a socket. Unlike an `SSLSocket`, it can go on as a
@@ -21,6 +22,7 @@ public final class TlsSocket extends Socket {
     private final TlsRecords records;
     private volatile int timeoutMillis;
     private volatile @Nullable String principal;
+    private volatile BooleanSupplier admission = () -> true;
 
     TlsSocket(Socket plain, TlsRecords records) {
         this.plain = plain;
@@ -35,8 +37,14 @@ public final class TlsSocket extends Socket {
         records.handshake(into -> receive(into, deadlineNanos), this::send);
     }
 
-    void authenticateAs(String name) {
+    void authenticateAs(String name, BooleanSupplier isAdmitted) {
         principal = name;
+        admission = isAdmitted;
+    }
+
+    /// Tests whether the peer's proof of its principal still holds.
+    public BooleanSupplier admission() {
+        return admission;
     }
 
     /// Who the peer has proved to be; empty if this end has dialled, or asks nobody for a proof.

@@ -20,6 +20,7 @@ import java.util.ArrayDeque;
 import java.util.EnumSet;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -46,6 +47,7 @@ public final class ControlConnection implements AutoCloseable {
     private final long serial;
     private final UUID claimed;
     private final Optional<String> principal;
+    private final BooleanSupplier admission;
     private final Consumer<ControlConnection> onTouched;
     private final Arena arena = Arena.ofShared();
     private final MemoryRegion region;
@@ -64,9 +66,10 @@ public final class ControlConnection implements AutoCloseable {
     /// @param serial a number that no other connection of the node has
     /// @param claimed the session that the client has named
     /// @param onTouched told, on the control thread, when there is something to flush or it has failed
-    public ControlConnection(long serial, UUID claimed, Optional<String> principal, Consumer<ControlConnection> onTouched,
-            ProtectionDomain domain, CompletionQueue completions) {
+    public ControlConnection(long serial, UUID claimed, Optional<String> principal, BooleanSupplier admission,
+            Consumer<ControlConnection> onTouched, ProtectionDomain domain, CompletionQueue completions) {
         this.principal = principal;
+        this.admission = admission;
         this.serial = serial;
         this.claimed = claimed;
         this.onTouched = onTouched;
@@ -98,6 +101,11 @@ public final class ControlConnection implements AutoCloseable {
     /// Who the client has proved to be, if the node authenticates.
     public Optional<String> principal() {
         return principal;
+    }
+
+    /// Tests whether that proof still holds.
+    public BooleanSupplier admission() {
+        return admission;
     }
 
     private void prepare() {

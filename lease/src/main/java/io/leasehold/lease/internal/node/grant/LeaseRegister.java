@@ -7,6 +7,7 @@ import io.leasehold.lease.internal.node.memory.Allocation;
 import io.leasehold.lease.internal.protocol.ControlCodec;
 import io.leasehold.lease.internal.protocol.ControlMessage.Failed;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
+import io.leasehold.lease.internal.protocol.RefusedException;
 import io.leasehold.lease.internal.time.TimingWheel;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -209,6 +210,19 @@ public final class LeaseRegister {
         for (PendingGrant grant : new ArrayList<>(session.grants)) {
             if (space == null || grant.space == space) {
                 refuse(grant, reason, detail);
+            }
+        }
+    }
+
+    /// Refuses the waiting requests of `session` that the policy no longer allows.
+    public void refuseForbidden(NodeSession session, Permissions permissions) {
+        for (PendingGrant grant : new ArrayList<>(session.grants)) {
+            try {
+                if (grant.state == PendingGrant.State.WAITING || grant.state == PendingGrant.State.STALLED) {
+                    permissions.checkMayGrant(grant);
+                }
+            } catch (RefusedException e) {
+                refuse(grant, e.reply());
             }
         }
     }

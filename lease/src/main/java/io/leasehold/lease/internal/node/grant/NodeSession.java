@@ -17,6 +17,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -67,6 +68,8 @@ public final class NodeSession implements Grantee {
 
     /// Where answers go, if there is a control queue pair.
     public @Nullable ControlConnection connection;
+    /// Tests whether the proof still holds with which its client last introduced itself.
+    public BooleanSupplier admission = () -> true;
     public long seenNanos;
     /// How long the node had been away in all when it was seen.
     public long awayNanos;

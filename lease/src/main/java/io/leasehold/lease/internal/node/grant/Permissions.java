@@ -55,6 +55,11 @@ public final class Permissions {
         check(session, target, rightsFor(target, acquire));
     }
 
+    void checkMayGrant(PendingGrant grant) throws RefusedException {
+        Target target = grant.space.use().target();
+        check(grant.session, target, rightsFor(target, grant.terms.access(), grant.terms.mode() == LeaseMode.EXCLUSIVE));
+    }
+
     public void checkMayCall(NodeSession session, Target target, int access) throws RefusedException {
         check(session, target, rightsFor(target, access, false));
     }

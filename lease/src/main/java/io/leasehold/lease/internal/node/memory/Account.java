@@ -8,7 +8,7 @@ public final class Account {
     private static final int NAMES_MIN = 64;
 
     private final String principal;
-    private final Quota quota;
+    private Quota quota;
     private long usedBytes;
     private int names;
 
@@ -21,9 +21,14 @@ public final class Account {
         return quota;
     }
 
+    /// The principal keeps what it holds beyond a smaller quota.
+    public void setQuota(Quota changed) {
+        quota = changed;
+    }
+
     /// How much more it may allocate.
     public long roomBytes() {
-        return quota.memoryBytes() - usedBytes;
+        return Math.max(0, quota.memoryBytes() - usedBytes);
     }
 
     /// Whether it has no larger a share of the node's names than its quota is of the node's memory. Small allocations would otherwise take

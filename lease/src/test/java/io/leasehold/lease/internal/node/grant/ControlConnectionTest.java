@@ -36,7 +36,7 @@ final class ControlConnectionTest {
     private final MemoryRegion buffer = domain.register(arena.allocate(ControlCodec.MESSAGE_BYTES), EnumSet.of(AccessFlag.LOCAL_WRITE));
     private final QueuePair peer = domain.createQueuePair(QueuePairOptions.of(received, received).withDepth(1, ANSWERS));
     private final ControlConnection connection =
-            new ControlConnection(1, new UUID(0, 1), Optional.empty(), _ -> { }, domain, completions);
+            new ControlConnection(1, new UUID(0, 1), Optional.empty(), () -> true, _ -> { }, domain, completions);
     private final WorkCompletion completion = new WorkCompletion();
 
     ControlConnectionTest() {
