@@ -48,8 +48,7 @@ final class CrossVersionTest {
             return Stream.of(List.of(old), List.of(old, old), List.of(CURRENT), List.of(CURRENT, CURRENT), List.of(old, CURRENT))
                     .map(versions -> arguments(release, link, versions));
         }));
-        Stream<Arguments> few = Stream.of(arguments(Release.V0_1_0, Link.TCP, List.of(V0_1_0)),
-                arguments(Release.V0_1_0, Link.SHARED_MEMORY, List.of(CURRENT)),
+        Stream<Arguments> few = Stream.of(arguments(Release.V0_1_0, Link.SHARED_MEMORY, List.of(CURRENT)),
                 arguments(Release.V0_1_0, Link.TCP, List.of(V0_1_0, CURRENT)),
                 arguments(Release.V0_2_0, Link.SHARED_MEMORY, List.of(V0_2_0, CURRENT)));
         return Tier.of(few, all);
@@ -81,20 +80,21 @@ final class CrossVersionTest {
         }
     }
 
+    /// Each write needs both members, so that two make the smallest cluster in which the versions must work together.
     @Test
     void aDurableClusterIsUpgradedNodeByNode_underClientsOfBothVersions(@TempDir Path directory) throws Exception {
-        upgrade(directory, Link.TCP, 3, false);
+        upgrade(directory, Link.TCP, 2, false);
     }
 
     @ParameterizedTest(name = "over {0} with {1} nodes")
-    @CsvSource({"SHARED_MEMORY, 3", "SHARED_MEMORY, 1", "TCP, 1"})
+    @CsvSource({"TCP, 3", "SHARED_MEMORY, 3", "SHARED_MEMORY, 1"})
     @Tag("long")
     void anUpgradedNodeCatchesUpFromSnapshots_andLeads(Link link, int size, @TempDir Path directory) throws Exception {
         upgrade(directory, link, size, true);
     }
 
     /// Both clients work with nodes of 0.2.0, then with each mixture, and then with current nodes on the same directories.
-    private static void upgrade(Path directory, Link link, int size, boolean isThorough) throws Exception {
+    private static void upgrade(Path directory, Link link, int size, boolean awaitsLead) throws Exception {
         try (Nodes nodes = Nodes.startDurable(Collections.nCopies(size, V0_2_0), directory);
                 ReleasedClient released = ReleasedClient.of(Release.V0_2_0, DurableClient.class, link, nodes.addresses());
                 DurableClient current = new DurableClient(link, nodes.addresses())) {
@@ -103,22 +103,19 @@ final class CrossVersionTest {
             for (int node = 0; node < size; node++) {
                 int upgraded = node;
                 nodes.stop(upgraded);
-                // The other two need each other now, whatever their versions. A single node has no others.
-                if (size > 1) {
+                if (size > 2) {
+                    // The other two need each other now, whatever their versions.
                     writeInTurn(released, current);
-                }
-                if (size > 1 && isThorough) {
                     released.run(DurableClient.Step.OUTGROW_LOGS);
                 }
                 nodes.restart(upgraded, CURRENT);
                 current.awaitInSync();
-                if (isThorough) {
+                if (awaitsLead) {
                     Await.until(DurableData.TIMEOUT, "the upgraded node leads a group", () -> current.members().stream()
                             .flatMap(member -> member.replicas().stream()).anyMatch(replica -> replica.leader() == upgraded));
-                    writeInTurn(released, current);
                 }
+                writeInTurn(released, current);
             }
-            writeInTurn(released, current);
             shareArenaAndLock(released, current);
         }
     }
