@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 
 /// Builds a released commit from the git history, and caches it under `target`. Test JVMs that run side by side take turns.
 ///
-/// Where the history is absent, each method skips the calling test.
+/// Where the history is absent, each method that needs it skips the calling test.
 enum Release {
     V0_1_0("74a6a51cea7650cafea06ac3c177903f71a30a3d"),
     V0_2_0("548018e86703a519281229cfab1be4c80ea9bbef");
@@ -98,8 +98,12 @@ enum Release {
         return file;
     }
 
+    boolean isInHistory() throws IOException {
+        return Files.exists(Project.ROOT.resolve(".git")) && git("cat-file", "-e", commit);
+    }
+
     private void requireHistory() throws IOException {
-        if (!Files.exists(Project.ROOT.resolve(".git")) || !git("cat-file", "-e", commit)) {
+        if (!isInHistory()) {
             String reason = "Skipped: the git history does not have the released commit " + commit;
             // Maven counts skipped tests, but does not print their reasons.
             System.err.println(reason);
