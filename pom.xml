@@ -37,6 +37,8 @@
     <argLine/>
     <!-- The highest JIT level of the test JVMs. Modules that count allocations keep it at 4, for escape analysis. -->
     <test.jit.level>4</test.jit.level>
+    <!-- The test JVMs of a module whose tests often wait, and beside which Maven has no other module to build. -->
+    <test.forks.alone>2</test.forks.alone>
     <!-- The JUnit tag whose tests this tier leaves out. -->
     <test.excluded.tag>unused</test.excluded.tag>
 
@@ -232,6 +234,8 @@
       <activation><property><name>leasehold.tier</name><value>!long</value></property></activation>
       <properties>
         <test.jit.level>1</test.jit.level>
+        <!-- At small counts most of the time goes into timeouts and lease terms, so two JVMs leave the cores idle. -->
+        <test.forks.alone>4</test.forks.alone>
         <test.excluded.tag>long</test.excluded.tag>
       </properties>
     </profile>

@@ -14,8 +14,8 @@
   <description>Memory node, sessions, leases, allocator, cluster clock, recovery</description>
 
   <properties>
-    <!-- Most tests wait for deadlines; two JVMs wait for half as long. -->
-    <forkCount>2</forkCount>
+    <!-- Most tests wait for deadlines, which several JVMs do side by side. -->
+    <forkCount>${test.forks.alone}</forkCount>
   </properties>
 
   <dependencies>
@@ -98,6 +98,7 @@
             <goals><goal>test</goal></goals>
             <configuration>
               <groups>optimised</groups>
+              <forkCount>2</forkCount>
               <argLine>@{argLine} -Xmx2g --enable-native-access=ALL-UNNAMED -XX:TieredStopAtLevel=4</argLine>
             </configuration>
           </execution>

@@ -14,8 +14,8 @@
   <description>Verbs in Java: the software fabric, the libibverbs provider, rendezvous</description>
 
   <properties>
-    <!-- The longest tests wait for timeouts, so a second JVM runs the others meanwhile. -->
-    <forkCount>2</forkCount>
+    <!-- The longest tests wait for timeouts, so further JVMs run the others meanwhile. -->
+    <forkCount>${test.forks.alone}</forkCount>
     <!-- Tests count the allocations of optimised code. -->
     <test.jit.level>4</test.jit.level>
   </properties>

@@ -15,7 +15,7 @@
 
   <properties>
     <!-- The tests mostly wait for elections and syncs. -->
-    <forkCount>2</forkCount>
+    <forkCount>3</forkCount>
   </properties>
 
   <dependencies>

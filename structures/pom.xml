@@ -14,8 +14,8 @@
   <description>RemoteHashMap, RemoteQueue, codecs, near cache</description>
 
   <properties>
-    <!-- Many tests wait, for leases to end or for other processes; two JVMs wait for half as long. -->
-    <forkCount>2</forkCount>
+    <!-- Many tests wait, for leases to end or for other processes, which several JVMs do side by side. -->
+    <forkCount>${test.forks.alone}</forkCount>
   </properties>
 
   <dependencies>

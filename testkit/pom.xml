@@ -14,8 +14,8 @@
   <description>Conformance contracts, simulated cluster and history checkers</description>
 
   <properties>
-    <!-- The contracts wait for timeouts on every link, so two JVMs finish sooner. -->
-    <forkCount>2</forkCount>
+    <!-- The contracts wait for timeouts on every link, so several JVMs finish sooner. -->
+    <forkCount>${test.forks.alone}</forkCount>
   </properties>
 
   <dependencies>
