@@ -24,6 +24,7 @@ final class EverydayCommandTest {
     }
 
     @Test
+    @Tag("long")
     void eachRowIsMeasuredThroughTheRelay() throws Exception {
         String output = run("--round-trip-micros", "200");
 

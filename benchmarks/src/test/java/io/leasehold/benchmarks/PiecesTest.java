@@ -3,6 +3,7 @@ package io.leasehold.benchmarks;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Collection;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -25,6 +26,7 @@ final class PiecesTest {
     @ParameterizedTest
     @CsvSource({"LeaseDataPathBenchmark, LOCAL, 4", "LeaseWorkBenchmark, LOCAL, 13", "LeaseWorkBenchmark, SHARED_MEMORY, 13",
         "MapGetBenchmark, TCP, 2", "RecoveryBenchmark, LOCAL, 1", "RecoveryBenchmark, SHARED_MEMORY, 1", "RecoveryBenchmark, TCP, 1"})
+    @Tag("long")
     void piecesRun(String benchmark, String link, int count) throws Exception {
         Collection<RunResult> results = new Runner(options(benchmark, link)).run();
         assertThat(results).hasSize(count).allSatisfy(result -> {
