@@ -7,6 +7,7 @@ import java.io.InputStream;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -26,12 +27,14 @@ public final class Child implements AutoCloseable {
     }
 
     public static Child start(Class<?> main, Object... arguments) throws IOException {
-        return start(Jvm.CLASS_PATH, main.getName(), arguments);
+        return start(Jvm.of(main).arguments(List.of(arguments)), Map.of());
     }
 
-    /// Starts the class named `main` on the given class path.
-    public static Child start(String classPath, String main, Object... arguments) throws IOException {
-        return new Child(Jvm.of(main).shortLived().options(JVM).classPath(classPath).arguments(List.of(arguments)).start());
+    /// Starts `jvm` with further environment variables.
+    public static Child start(Jvm jvm, Map<String, String> environment) throws IOException {
+        ProcessBuilder builder = jvm.shortLived().options(JVM).builder().redirectError(ProcessBuilder.Redirect.INHERIT);
+        builder.environment().putAll(environment);
+        return new Child(builder.start());
     }
 
     /// Writes a line to its standard input; if it has died, nobody reads it.

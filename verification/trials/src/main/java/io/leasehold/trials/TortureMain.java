@@ -3,9 +3,11 @@ package io.leasehold.trials;
 import io.leasehold.trials.replicated.Mutant;
 import io.leasehold.trials.replicated.ReplicatedTorture;
 import io.leasehold.trials.replicated.Report;
+import io.leasehold.trials.replicated.Strike;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.logging.Level;
 import java.util.logging.Logger;
@@ -48,8 +50,14 @@ final class TortureMain implements Callable<Integer> {
 
     @Option(names = "--replicas", paramLabel = "N",
             description = "starts so many durable nodes, from 3, and in each round kills, pauses, cuts off or replaces a leader or a "
-                    + "follower, or kills all. Histories must be linearizable, and nothing may be lost or doubled")
+                    + "follower, gives it a bad disk, kills all, or cuts their power. Histories must be linearizable, and nothing may be "
+                    + "lost or doubled")
     private @Nullable Integer replicas;
+
+    @Option(names = "--strikes", paramLabel = "STRIKE", split = ",",
+            description = "with --replicas, what may happen in a round: the families process, disk and power, or single strikes such as "
+                    + "leader-killed. Disk and power need Linux and gcc (default: all on Linux, otherwise process)")
+    private List<String> strikes = List.of();
 
     @Option(names = "--mutant", paramLabel = "MUTANT", defaultValue = "NONE",
             description = "with --replicas, what the nodes do wrong on purpose: ${COMPLETION-CANDIDATES} (default: ${DEFAULT-VALUE})")
@@ -72,6 +80,9 @@ final class TortureMain implements Callable<Integer> {
         }
         if (mutant != Mutant.NONE) {
             throw new CommandLine.ParameterException(spec.commandLine(), "--mutant needs --replicas");
+        }
+        if (!strikes.isEmpty()) {
+            throw new CommandLine.ParameterException(spec.commandLine(), "--strikes needs --replicas");
         }
         Torture.Plan plan;
         try {
@@ -100,7 +111,7 @@ final class TortureMain implements Callable<Integer> {
         }
         ReplicatedTorture.Plan plan;
         try {
-            plan = new ReplicatedTorture.Plan(count, rounds, clients, seed, mutant);
+            plan = new ReplicatedTorture.Plan(count, rounds, clients, seed, mutant, Strike.named(strikes));
         } catch (IllegalArgumentException e) {
             throw new CommandLine.ParameterException(spec.commandLine(), "--" + e.getMessage());
         }

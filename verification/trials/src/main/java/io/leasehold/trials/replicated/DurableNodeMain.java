@@ -1,6 +1,7 @@
 package io.leasehold.trials.replicated;
 
 import com.google.common.base.Splitter;
+import com.google.common.base.Throwables;
 import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.DurableNode;
@@ -9,17 +10,22 @@ import io.leasehold.rdma.Link;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.Semaphore;
 import java.util.function.LongSupplier;
 
-/// A durable node that is there to be struck. It ends with its parent, or when it has left its cluster.
+/// A durable node that is there to be struck. It ends with its parent, when it fails, or when it has left its cluster. It prints
+/// [#STARTED], or [#REFUSED] and the reason.
 ///
 /// Arguments: its number, its port, its data directory, its log file, the members, and how many times slower its clock runs.
 public final class DurableNodeMain {
     /// The policy stops at each request of this principal to write. It prints the name of its thread, and goes on after a line of input.
     static final String STALLER = "staller";
+    static final String STARTED = "started";
+    static final String REFUSED = "refused: ";
     private static final long MEMORY_BYTES = 64 << 20;
 
     private DurableNodeMain() {
@@ -41,7 +47,22 @@ public final class DurableNodeMain {
         NodeOptions options = usual.withNode(Integer.parseInt(arguments[0])).withPolicy(policy)
                 .withDevice(usual.device().withAddress("127.0.0.1", Integer.parseInt(arguments[1])).withLinks(Link.LOCAL, Link.TCP))
                 .withClock(clock(Integer.parseInt(arguments[5])));
-        DurableNode.start(options, Path.of(arguments[2]), Splitter.on(',').splitToList(arguments[4])).whenEnded().join();
+        System.exit(run(options, Path.of(arguments[2]), Splitter.on(',').splitToList(arguments[4])));
+    }
+
+    private static int run(NodeOptions options, Path directory, List<String> members) {
+        try {
+            DurableNode node = DurableNode.start(options, directory, members);
+            System.out.println(STARTED);
+            node.whenEnded().join();
+            return 0;
+        } catch (RuntimeException e) {
+            System.err.println(Throwables.getStackTraceAsString(e));
+            if (e instanceof UncheckedIOException) {
+                System.out.println(REFUSED + String.valueOf(e.getMessage()).replace('\n', ' '));
+            }
+            return 1;
+        }
     }
 
     /// A clock that runs `slowness` times slower than the system's.

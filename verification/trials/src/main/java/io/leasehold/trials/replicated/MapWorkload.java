@@ -6,6 +6,7 @@ import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.structures.Codec;
+import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.RemoteHashMap;
 import io.leasehold.testkit.history.History;
 import io.leasehold.testkit.history.Linearizability;
@@ -43,8 +44,21 @@ final class MapWorkload implements Workload {
         this.seeds = seeds;
         this.report = report;
         nodes.connect(Nodes.TCP).map("map", Codec.UTF_8, Codec.LONG).timeout(Nodes.HANG).replicasOn(nodes.all()).open().close();
-        maps = IntStream.range(0, clients).mapToObj(client -> nodes.connect(Nodes.TCP).map("map", Codec.UTF_8, Codec.LONG)
-                .timeout(client == 0 ? IMPATIENT : Nodes.HANG).open()).toList();
+        maps = IntStream.range(0, clients).mapToObj(client -> open(nodes.connect(Nodes.TCP), client == 0 ? IMPATIENT : Nodes.HANG))
+                .toList();
+    }
+
+    /// On a busy machine, opening can take longer than a short timeout.
+    private static RemoteHashMap<String, Long> open(Leasehold client, Duration timeout) {
+        for (long spentMillis = 0; ; spentMillis += timeout.toMillis()) {
+            try {
+                return client.map("map", Codec.UTF_8, Codec.LONG).timeout(timeout).open();
+            } catch (NodeUnavailableException | OutcomeUnknownException e) {
+                if (spentMillis + timeout.toMillis() >= Nodes.HANG.toMillis()) {
+                    throw e;
+                }
+            }
+        }
     }
 
     @Override

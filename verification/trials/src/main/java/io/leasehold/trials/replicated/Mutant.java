@@ -22,7 +22,13 @@ public enum Mutant {
     /// A new leader writes while an authority of the last one may still hold.
     NO_WAIT,
     /// A command that a client sends again runs again.
-    NO_DEDUPLICATION;
+    NO_DEDUPLICATION,
+    /// A follower acknowledges an append that the leader repeats, although the sync of the first is not over.
+    NO_COMPOSED_APPENDS,
+    /// Ratis does not sync its log.
+    NO_LOG_SYNC,
+    /// Nobody syncs the directory of the log and the vote before a response.
+    NO_DIRECTORY_SYNC;
 
     private static final String MODULE = "io.leasehold.replication.";
 
@@ -33,6 +39,11 @@ public enum Mutant {
             case NONE -> Jvm.CLASS_PATH;
             case NO_WAIT -> plant(PlantedFault.in(MODULE + "raft.Gate.pass", "hasWaited", Change.SKIPPED_AS_TRUE), directory);
             case NO_DEDUPLICATION -> plant(PlantedFault.in(MODULE + "state.Machine.run", "instead", Change.SKIPPED), directory);
+            case NO_COMPOSED_APPENDS -> plant(PlantedFault.in(MODULE + "raft.Settings.setLog", "setAppendEntriesComposeEnabled",
+                    (code, call) -> code.pop().iconst_0().with(call)), directory);
+            case NO_LOG_SYNC -> plant(PlantedFault.in("org.apache.ratis.server.raftlog.segmented.BufferedWriteChannel.flush", "force",
+                    Change.SKIPPED), directory);
+            case NO_DIRECTORY_SYNC -> plant(PlantedFault.in(MODULE + "disk.Watermark.syncNames", "sync", Change.SKIPPED), directory);
         };
     }
 

@@ -60,6 +60,25 @@ final class Network implements AutoCloseable {
         partition((from, to) -> from == node || to == node, isSilent);
     }
 
+    /// Closes the connections between `some` and the other nodes, and then mends all routes that do not cross that line.
+    void separate(List<Integer> some) {
+        BiPredicate<Integer, Integer> crosses = (from, to) -> some.contains(from) != some.contains(to);
+        partition(crosses, false);
+        for (int from = 0; from < ports.size(); from++) {
+            for (int to = 0; to < ports.size(); to++) {
+                if (from != to && !crosses.test(from, to)) {
+                    relays.get(from).get(to).restore();
+                }
+            }
+        }
+    }
+
+    /// Closes the connections of a working route, and lets the caller make new ones at once.
+    void reset(int from, int to) {
+        relays.get(from).get(to).cut();
+        relays.get(from).get(to).restore();
+    }
+
     void heal() {
         relays.forEach(row -> row.forEach(Relay::restore));
     }

@@ -2,6 +2,7 @@ package io.leasehold.trials.replicated;
 
 import com.google.common.io.MoreFiles;
 import com.google.common.io.RecursiveDeleteOption;
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.rdma.DeviceOptions;
@@ -9,13 +10,13 @@ import io.leasehold.rdma.Link;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.Members;
 import io.leasehold.testkit.Await;
+import io.leasehold.testsupport.Jvm;
 import io.leasehold.trials.Child;
+import io.leasehold.trials.disk.Disk;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
-import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -25,11 +26,14 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// A cluster of [DurableNodeMain] processes, and its operator's view of it. Only one thread uses it.
@@ -48,6 +52,10 @@ final class Nodes implements AutoCloseable {
     private final int count;
     private final String classPath;
     private final int slowness;
+    private final List<Disk> disks = new ArrayList<>();
+    private final Map<Integer, BufferedReader> outputs = new TreeMap<>();
+    private @Nullable Path diskLibrary;
+    private @Nullable AotCache cache;
     private final Network network;
     private final Map<Integer, Child> children = new TreeMap<>();
     private final List<Leasehold> clients = new ArrayList<>();
@@ -61,7 +69,15 @@ final class Nodes implements AutoCloseable {
         this.count = count;
         classPath = mutant.classPath(root.resolve("mutant"));
         this.slowness = slowness;
+        for (int node = 0; node < count; node++) {
+            disks.add(new Disk(root.resolve("disk-" + node)));
+        }
         network = new Network(count);
+    }
+
+    /// Makes [#disk] take effect, which needs Linux and gcc. No node may have started yet.
+    void simulateDisks() throws IOException {
+        diskLibrary = Disk.compileLibrary(root);
     }
 
     /// Starts all nodes, and waits until they have formed a cluster.
@@ -85,21 +101,89 @@ final class Nodes implements AutoCloseable {
         return Objects.requireNonNull(children.get(node));
     }
 
-    private Path directory(int node) {
-        return root.resolve("node-" + node);
+    Disk disk(int node) {
+        return disks.get(node);
+    }
+
+    Path directory(int node) {
+        return disk(node).medium().files().resolve("data");
+    }
+
+    /// The directory of a node's replica of the structures' group, or else of the catalogue.
+    Path groupDirectory(int node, boolean ofStructures) {
+        return directory(node).resolve("groups").resolve(new UUID(1, ofStructures ? GROUP : 0).toString());
     }
 
     void start(int node) throws IOException {
-        Child former = children.put(node, Child.start(classPath, DurableNodeMain.class.getName(), node, network.port(node), directory(node),
+        Jvm jvm = Jvm.of(DurableNodeMain.class).classPath(classPath).arguments(List.of(node, network.port(node), directory(node),
                 root.resolve("node-" + node + ".log"), String.join(",", network.membersOf(node)), slowness));
+        Child former = children.put(node, Child.start(cache == null ? jvm : cache.applyTo(jvm),
+                diskLibrary == null ? Map.of() : disk(node).environment(diskLibrary)));
+        outputs.put(node, new BufferedReader(new InputStreamReader(child(node).output(), StandardCharsets.UTF_8)));
         if (former != null) {
             former.close();
         }
     }
 
-    /// Deletes the data directory of a node that has ended.
-    void erase(int node) throws IOException {
+    /// Makes all later starts quicker, by recording which classes node 0 needs to recover, to follow and to lead.
+    void cacheClasses() throws IOException, InterruptedException {
+        cache = new AotCache(root, classPath);
+        child(0).kill();
+        restart(List.of(0));
+        awaitMembers("node 0 leads again", list -> leader(list) == 0);
+        child(0).handle().destroy();
+        Await.until(HANG, "node 0 has ended", () -> !child(0).isAlive());
+        cache.create();
+        restart(List.of(0));
+    }
+
+    /// Waits until a node has opened its directory, or returns why it refuses to.
+    Optional<String> awaitRefusal(int node) {
+        String line = awaitLine(node);
+        return line.equals(DurableNodeMain.STARTED) ? Optional.empty() : Optional.of(line.substring(DurableNodeMain.REFUSED.length()));
+    }
+
+    /// Starts nodes whose files are not damaged, and waits until they have opened them.
+    void restart(List<Integer> some) throws IOException {
+        for (int node : some) {
+            start(node);
+        }
+        for (int node : some) {
+            awaitRefusal(node).ifPresent(reason -> {
+                throw new AssertionError("node " + node + " refuses to start, although nothing has damaged its files: " + reason);
+            });
+        }
+    }
+
+    private String awaitLine(int node) {
+        BufferedReader output = Objects.requireNonNull(outputs.get(node));
+        FutureTask<Optional<String>> line = new FutureTask<>(() -> Optional.ofNullable(output.readLine()));
+        Thread.ofPlatform().daemon().start(line);
+        try {
+            return Uninterruptibles.getUninterruptibly(line, HANG)
+                    .orElseThrow(() -> new AssertionError("node " + node + " has ended without a word"));
+        } catch (ExecutionException | TimeoutException e) {
+            throw new AssertionError("node " + node + " says nothing: " + child(node).describe(), e);
+        }
+    }
+
+    /// Signals all nodes before it waits for any, so that no majority outlives the first.
+    void killAll() throws InterruptedException {
+        children.values().forEach(child -> child.handle().destroyForcibly());
+        for (Child child : children.values()) {
+            child.kill();
+        }
+    }
+
+    /// Removes a member, alive or dead, and adds a node with an empty directory in its place.
+    void replace(int node) throws IOException {
+        members().remove(node);
+        awaitMembers("node " + node + " has left and stopped",
+                list -> list.stream().noneMatch(member -> member.node() == node) && !child(node).isAlive());
         MoreFiles.deleteRecursively(directory(node), RecursiveDeleteOption.ALLOW_INSECURE);
+        disk(node).medium().syncAll();
+        start(node);
+        members().add(node, network.membersOf(node).get(node));
     }
 
     /// A client that closes with the cluster.
@@ -150,6 +234,11 @@ final class Nodes implements AutoCloseable {
                                 .allMatch(one -> one.voters().size() == count && one.leader() >= 0 && one.lag() < LAG_MAX))));
     }
 
+    /// Waits until another node than this one leads the structures' group.
+    void awaitDeposed(int node) {
+        awaitMembers("node " + node + " is deposed", list -> leader(list) >= 0 && leader(list) != node);
+    }
+
     /// Whom a node takes for the leader of the structures' group: -1 if it knows of none, and empty if it does not say.
     static Optional<Integer> leaderAt(List<Members.Member> list, int node) {
         return list.stream().filter(member -> member.node() == node).flatMap(member -> member.replicas().stream())
@@ -164,18 +253,9 @@ final class Nodes implements AutoCloseable {
     }
 
     /// Waits until the policy of a node has stopped at a request of [DurableNodeMain#STALLER], and returns the name of its thread.
-    String awaitStall(int node) throws IOException {
-        return String.valueOf(new BufferedReader(new InputStreamReader(child(node).output(), StandardCharsets.UTF_8)).readLine());
-    }
-
-    /// The snapshots in the data directories now.
-    List<Path> snapshots() {
-        try (Stream<Path> files = Files.walk(root)) {
-            return files.filter(file -> String.valueOf(file.getFileName()).matches("snapshot\\.\\d+_\\d+")).toList();
-        } catch (IOException | UncheckedIOException _) {
-            // A node has deleted a file during the walk.
-            return List.of();
-        }
+    String awaitStall(int node) {
+        String line = awaitLine(node);
+        return line.equals(DurableNodeMain.STARTED) ? awaitLine(node) : line;
     }
 
     @Override

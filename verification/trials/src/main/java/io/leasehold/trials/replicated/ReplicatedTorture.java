@@ -11,15 +11,15 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /// Strikes a durable cluster once in each round while clients work, and checks after each what they were told. The first failure ends it.
 public final class ReplicatedTorture {
-    /// The first of them may have been acknowledged before the fault.
-    private static final int OPERATIONS_AFTER = 3;
     private static final int OPERATIONS_BEFORE_MAX = 6;
+    private static final int ROUNDS_WORTH_A_CACHE = 15;
 
     private final Plan plan;
     private final Consumer<String> progress;
@@ -34,12 +34,14 @@ public final class ReplicatedTorture {
     /// @param replicas how many nodes there are, each with a replica of every structure
     /// @param clients how many work on the map; the counter and the queue have two more each
     /// @param seed chooses the strikes and the operations
-    public record Plan(int replicas, int rounds, int clients, long seed, Mutant mutant) {
+    /// @param strikes the kinds to draw from
+    public record Plan(int replicas, int rounds, int clients, long seed, Mutant mutant, Set<Strike> strikes) {
         /// Checks the numbers.
         public Plan {
             Preconditions.checkArgument(replicas >= 3, "replicas must be at least 3, so that a majority outlives a fault");
             Preconditions.checkArgument(rounds >= 1, "rounds must be at least 1");
             Preconditions.checkArgument(clients >= 4, "clients must be at least 4");
+            Preconditions.checkArgument(!strikes.isEmpty(), "strikes must name at least one");
         }
     }
 
@@ -57,10 +59,13 @@ public final class ReplicatedTorture {
         ReplicatedTorture torture = new ReplicatedTorture(plan, progress);
         Path root = Files.createTempDirectory("leasehold-torture");
         try (Nodes nodes = new Nodes(root, plan.replicas(), plan.mutant(), 1)) {
+            if (plan.strikes().stream().anyMatch(Strike::needsDisks)) {
+                nodes.simulateDisks();
+            }
             nodes.form();
             torture.strike(nodes);
         } catch (RuntimeException | AssertionError e) {
-            torture.report.failure = "in " + torture.stage + ": " + Throwables.getStackTraceAsString(e);
+            torture.report.failure = "in " + torture.stage + ":\n" + Throwables.getStackTraceAsString(e);
         }
         if (torture.report.hasPassed() || plan.mutant() != Mutant.NONE) {
             MoreFiles.deleteRecursively(root, RecursiveDeleteOption.ALLOW_INSECURE);
@@ -76,19 +81,26 @@ public final class ReplicatedTorture {
         while (report.rounds < plan.rounds()) {
             int round = report.rounds + 1;
             Strike strike = draw();
-            stage = "round " + round + " (" + strike + ")";
+            stage = "round " + round + " of " + plan.rounds() + ": " + strike;
             try (Clients clients = new Clients(workloads.stream().flatMap(workload -> workload.begin(round).stream()).toList())) {
                 clients.awaitProgress(random.nextInt(1, OPERATIONS_BEFORE_MAX));
-                strike.carryOut(nodes, random, () -> clients.awaitProgress(OPERATIONS_AFTER));
+                if (round == 1 && plan.rounds() >= ROUNDS_WORTH_A_CACHE) {
+                    nodes.cacheClasses();
+                }
+                strike.carryOut(new Round(nodes, random.split(), clients, report, detail -> stage += ", " + detail));
                 nodes.awaitWhole();
-                clients.awaitProgress(OPERATIONS_AFTER);
+                clients.awaitProgress(Round.OPERATIONS_AFTER);
                 clients.finish();
             }
             workloads.forEach(Workload::check);
             report.rounds = round;
             report.strikes.merge(strike, 1, Integer::sum);
-            report.snapshots.addAll(nodes.snapshots());
-            progress.accept(String.format(Locale.ROOT, "%6.1f s: %s of %,d passed", report.seconds(), stage, plan.rounds()));
+            for (int node : nodes.all()) {
+                report.snapshots.addAll(StoredFile.SNAPSHOT.in(nodes.groupDirectory(node, true)));
+                report.segments.addAll(StoredFile.FULL_SEGMENT.in(nodes.groupDirectory(node, true)));
+                nodes.disk(node).medium().trim();
+            }
+            progress.accept(String.format(Locale.ROOT, "%6.1f s: passed %s", report.seconds(), stage));
         }
         stage = "the last check of all keys";
         map.checkAllRounds();
@@ -96,14 +108,14 @@ public final class ReplicatedTorture {
 
     private Strike draw() {
         if (deck.isEmpty()) {
-            deal(Stream.of(Strike.values()));
-            deal(Stream.of(Strike.values()).filter(Strike::isQuick));
+            deal(plan.strikes().stream());
+            deal(plan.strikes().stream().filter(Strike::isQuick));
         }
         return deck.removeFirst();
     }
 
     private void deal(Stream<Strike> kinds) {
-        List<Strike> shuffled = new ArrayList<>(kinds.toList());
+        List<Strike> shuffled = new ArrayList<>(kinds.sorted().toList());
         Collections.shuffle(shuffled, random);
         deck.addAll(shuffled);
     }

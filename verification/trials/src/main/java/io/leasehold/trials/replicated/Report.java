@@ -7,7 +7,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// What a torture of replicas has done and found. Only one thread uses it.
@@ -16,6 +15,9 @@ public final class Report {
     private final long beginNanos = System.nanoTime();
     final Map<Strike, Integer> strikes = new EnumMap<>(Strike.class);
     final Set<Path> snapshots = new HashSet<>();
+    final Set<Path> segments = new HashSet<>();
+    int refusals;
+    int harmlessDamages;
     int rounds;
     long reads;
     long writes;
@@ -39,8 +41,8 @@ public final class Report {
 
     @Override
     public String toString() {
-        String kinds = Stream.of(Strike.values())
-                .map(strike -> String.format(Locale.ROOT, "  %-28s%d", strike, strikes.getOrDefault(strike, 0)))
+        String kinds = strikes.entrySet().stream()
+                .map(strike -> String.format(Locale.ROOT, "  %-28s%d", strike.getKey(), strike.getValue()))
                 .collect(Collectors.joining("\n"));
         return String.format(Locale.ROOT, """
                 rounds passed                 %,d in %.0f s, seed %d
@@ -50,7 +52,10 @@ public final class Report {
                 counter increments            %,d
                 queue elements                %,d
                 snapshots seen on disk        %,d
-                %s""", rounds, seconds(), seed, kinds, reads, writes, unknown, increments, elements, snapshots.size(),
-                hasPassed() ? "passed" : "FAILED: " + failure);
+                full log segments seen        %,d
+                damaged nodes that refused    %,d
+                  that started                %,d
+                %s""", rounds, seconds(), seed, kinds, reads, writes, unknown, increments, elements, snapshots.size(), segments.size(),
+                refusals, harmlessDamages, hasPassed() ? "passed" : "FAILED: " + failure);
     }
 }

@@ -1,116 +1,119 @@
 package io.leasehold.trials.replicated;
 
-import io.leasehold.testkit.Await;
+import com.google.common.base.Ascii;
+import com.google.common.base.Preconditions;
+import io.leasehold.trials.disk.Disk;
 import java.io.IOException;
-import java.time.Duration;
-import java.util.Locale;
-import java.util.random.RandomGenerator;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
 
 /// What is done to the cluster in one round, and then undone.
-enum Strike {
-    LEADER_KILLED(true),
-    FOLLOWER_KILLED(false),
-    LEADER_PAUSED(true),
-    FOLLOWER_PAUSED(false),
-    LEADER_ISOLATED(true),
-    FOLLOWER_ISOLATED(false),
+public enum Strike {
+    LEADER_KILLED(Family.PROCESS),
+    FOLLOWER_KILLED(Family.PROCESS),
+    LEADER_PAUSED(Family.PROCESS),
+    FOLLOWER_PAUSED(Family.PROCESS),
+    LEADER_ISOLATED(Family.PROCESS),
+    FOLLOWER_ISOLATED(Family.PROCESS),
     /// The leader cannot call the others, but they can call it.
-    LEADER_CUT_ONE_WAY(true),
+    LEADER_CUT_ONE_WAY(Family.PROCESS),
     /// The others cannot call the follower, but it can ask them for votes.
-    FOLLOWER_CUT_ONE_WAY(false),
+    FOLLOWER_CUT_ONE_WAY(Family.PROCESS),
     /// It is removed, alive or dead, and a node with an empty directory is added in its place.
-    LEADER_REPLACED(true),
-    FOLLOWER_REPLACED(false),
-    ALL_KILLED(true);
+    LEADER_REPLACED(Family.PROCESS),
+    FOLLOWER_REPLACED(Family.PROCESS),
+    ALL_KILLED(Family.PROCESS),
+    SYNC_SLOW(Family.DISK),
+    LEADER_SYNC_HUNG(Family.DISK),
+    FOLLOWER_SYNC_HUNG(Family.DISK),
+    SYNC_FAILED(Family.DISK),
+    DISK_FULL(Family.DISK),
+    FILE_LOST(Family.DISK),
+    FILE_SHORTENED(Family.DISK),
+    FILE_STALE(Family.DISK),
+    FILE_FLIPPED(Family.DISK),
+    /// A bit flips in the snapshot of a running leader, just when a follower needs it.
+    SNAPSHOT_FLIPPED(Family.DISK),
+    POWER_LOST(Family.POWER),
+    POWER_LOST_IN_SYNC(Family.POWER),
+    /// A node has just renamed a segment or a snapshot.
+    POWER_LOST_IN_RENAME(Family.POWER),
+    POWER_LOST_IN_CATCH_UP(Family.POWER),
+    /// The leader has repeated appends whose sync hangs at the follower.
+    POWER_LOST_AFTER_RESET(Family.POWER),
+    /// The second loss comes while the nodes recover from the first.
+    POWER_LOST_TWICE(Family.POWER);
 
-    /// Some pauses end before an election or an authority does, and others after both.
-    private static final int PAUSE_MILLIS_MIN = 200;
-    private static final int PAUSE_MILLIS_MAX = 2_500;
+    private enum Family { PROCESS, DISK, POWER }
 
-    private final boolean hitsLeader;
+    private final Family family;
 
-    Strike(boolean hitsLeader) {
-        this.hitsLeader = hitsLeader;
+    Strike(Family family) {
+        this.family = family;
     }
 
-    /// Whether it starts no JVM, which takes most of a round.
+    /// The strikes and the families of strikes with these names. Without names, it gives all that this system can carry out.
+    ///
+    /// @throws IllegalArgumentException if a name is unknown, or needs Linux
+    public static Set<Strike> named(List<String> names) {
+        boolean isLinux = "Linux".equals(System.getProperty("os.name"));
+        Set<Strike> chosen = EnumSet.noneOf(Strike.class);
+        for (String name : names.isEmpty() ? isLinux ? List.of("process", "disk", "power") : List.of("process") : names) {
+            String constant = Ascii.toUpperCase(name.strip()).replace('-', '_');
+            List<Strike> meant = Stream.of(values()).filter(one -> one.name().equals(constant) || one.family.name().equals(constant))
+                    .toList();
+            Preconditions.checkArgument(!meant.isEmpty(), "strikes has no `%s`; choose among process, disk, power and %s", name,
+                    List.of(values()));
+            Preconditions.checkArgument(isLinux || !meant.getFirst().needsDisks(), "strikes %s needs Linux", name);
+            chosen.addAll(meant);
+        }
+        return chosen;
+    }
+
+    boolean needsDisks() {
+        return family != Family.PROCESS;
+    }
+
+    /// Whether it neither starts a JVM nor waits for a snapshot, which take most of a round.
     boolean isQuick() {
         return switch (this) {
-            case LEADER_KILLED, FOLLOWER_KILLED, LEADER_REPLACED, FOLLOWER_REPLACED, ALL_KILLED -> false;
-            default -> true;
+            case LEADER_PAUSED, FOLLOWER_PAUSED, LEADER_ISOLATED, FOLLOWER_ISOLATED, LEADER_CUT_ONE_WAY, FOLLOWER_CUT_ONE_WAY, SYNC_SLOW,
+                    LEADER_SYNC_HUNG, FOLLOWER_SYNC_HUNG -> true;
+            default -> false;
         };
     }
 
     /// Strikes a whole cluster, and returns when the fault is over. The nodes may not have recovered by then.
-    ///
-    /// @param awaitWrites returns when further writes have been acknowledged, as they must be while a majority works
-    void carryOut(Nodes nodes, RandomGenerator random, Runnable awaitWrites) throws IOException, InterruptedException {
-        int count = nodes.all().length;
-        int victim = (nodes.awaitWhole() + (hitsLeader ? 0 : random.nextInt(1, count))) % count;
+    void carryOut(Round round) throws IOException, InterruptedException {
         switch (this) {
-            case LEADER_KILLED, FOLLOWER_KILLED -> {
-                nodes.child(victim).kill();
-                // Half of the nodes return during the election.
-                if (random.nextBoolean()) {
-                    awaitWrites.run();
-                }
-                nodes.start(victim);
-            }
-            case LEADER_PAUSED, FOLLOWER_PAUSED -> {
-                nodes.child(victim).stop(Duration.ofMillis(random.nextInt(PAUSE_MILLIS_MIN, PAUSE_MILLIS_MAX)));
-                Await.until(Nodes.HANG, "the pause is over", () -> !nodes.child(victim).isStopped());
-            }
-            case LEADER_ISOLATED, FOLLOWER_ISOLATED, LEADER_CUT_ONE_WAY, FOLLOWER_CUT_ONE_WAY -> {
-                partition(nodes, victim, random.nextBoolean());
-                awaitWrites.run();
-                nodes.network().heal();
-            }
-            case LEADER_REPLACED, FOLLOWER_REPLACED -> replace(nodes, victim, random.nextBoolean());
-            case ALL_KILLED -> killAll(nodes);
-        }
-    }
-
-    /// Returns when the partition has had its effect, which shows that no route leads round it.
-    private void partition(Nodes nodes, int victim, boolean isSilent) {
-        switch (this) {
-            case LEADER_CUT_ONE_WAY -> nodes.network().partition((from, _) -> from == victim, isSilent);
-            case FOLLOWER_CUT_ONE_WAY -> nodes.network().partition((_, to) -> to == victim, isSilent);
-            default -> nodes.network().isolate(victim, isSilent);
-        }
-        if (hitsLeader) {
-            nodes.awaitMembers("node " + victim + " is deposed", list -> Nodes.leader(list) >= 0 && Nodes.leader(list) != victim);
-        } else {
-            // The follower may have been handed the group just before the cut, and then nothing deposes it.
-            nodes.awaitMembers("node " + victim + " has lost its leader",
-                    list -> Nodes.leaderAt(list, victim).filter(leader -> leader < 0 || leader == victim).isPresent());
-        }
-    }
-
-    private static void replace(Nodes nodes, int victim, boolean isDead) throws IOException, InterruptedException {
-        if (isDead) {
-            nodes.child(victim).kill();
-        }
-        nodes.members().remove(victim);
-        nodes.awaitMembers("node " + victim + " has left and stopped",
-                list -> list.stream().noneMatch(member -> member.node() == victim) && !nodes.child(victim).isAlive());
-        nodes.erase(victim);
-        nodes.start(victim);
-        nodes.members().add(victim, nodes.network().membersOf(victim).get(victim));
-    }
-
-    private static void killAll(Nodes nodes) throws IOException, InterruptedException {
-        // All get the signal before any is waited for, so that no majority outlives the first.
-        for (int node : nodes.all()) {
-            nodes.child(node).handle().destroyForcibly();
-        }
-        for (int node : nodes.all()) {
-            nodes.child(node).kill();
-            nodes.start(node);
+            case LEADER_KILLED, FOLLOWER_KILLED -> ProcessFaults.kill(round, this == LEADER_KILLED);
+            case LEADER_PAUSED, FOLLOWER_PAUSED -> ProcessFaults.pause(round, this == LEADER_PAUSED);
+            case LEADER_ISOLATED, FOLLOWER_ISOLATED -> ProcessFaults.partition(round, this == LEADER_ISOLATED, false);
+            case LEADER_CUT_ONE_WAY, FOLLOWER_CUT_ONE_WAY -> ProcessFaults.partition(round, this == LEADER_CUT_ONE_WAY, true);
+            case LEADER_REPLACED, FOLLOWER_REPLACED -> ProcessFaults.replace(round, this == LEADER_REPLACED);
+            case ALL_KILLED -> ProcessFaults.killAll(round);
+            case SYNC_SLOW -> DiskFaults.slowDown(round);
+            case LEADER_SYNC_HUNG, FOLLOWER_SYNC_HUNG -> DiskFaults.hang(round, this == LEADER_SYNC_HUNG);
+            case SYNC_FAILED -> DiskFaults.fail(round, Disk::failSyncs);
+            case DISK_FULL -> DiskFaults.fail(round, Disk::fill);
+            case FILE_LOST -> Damage.LOST.strike(round);
+            case FILE_SHORTENED -> Damage.SHORTENED.strike(round);
+            case FILE_STALE -> Damage.STALE.strike(round);
+            case FILE_FLIPPED -> Damage.FLIPPED.strike(round);
+            case SNAPSHOT_FLIPPED -> DiskFaults.flipSnapshot(round);
+            case POWER_LOST -> PowerLosses.atOnce(round);
+            case POWER_LOST_IN_SYNC -> PowerLosses.inSync(round);
+            case POWER_LOST_IN_RENAME -> PowerLosses.inRename(round);
+            case POWER_LOST_IN_CATCH_UP -> PowerLosses.inCatchUp(round);
+            case POWER_LOST_AFTER_RESET -> PowerLosses.afterReset(round);
+            case POWER_LOST_TWICE -> PowerLosses.twice(round);
         }
     }
 
     @Override
     public String toString() {
-        return name().toLowerCase(Locale.ROOT).replace('_', ' ');
+        return Ascii.toLowerCase(name()).replace('_', '-');
     }
 }

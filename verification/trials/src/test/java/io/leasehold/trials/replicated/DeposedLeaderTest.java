@@ -28,7 +28,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /// A leader loses its peers, while a reader holds leases on its copy and can still reach it.
-@Tag("long")
 @Timeout(value = 180, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 final class DeposedLeaderTest {
     private static final String KEY = "key";
@@ -50,7 +49,7 @@ final class DeposedLeaderTest {
     }
 
     /// Returns when the node's control thread is stuck in its policy.
-    private static CompletableFuture<?> stall(Nodes nodes, int node) throws IOException {
+    private static CompletableFuture<?> stall(Nodes nodes, int node) {
         Session staller = nodes.connect(Nodes.TCP.withPrincipal(DurableNodeMain.STALLER)).session().on(node);
         CompletableFuture<?> request = CompletableFuture.supplyAsync(() -> staller.allocate(Long.BYTES), Thread::startVirtualThread);
         assertThat(nodes.awaitStall(node)).as("the stalled thread is the control thread").isEqualTo("leasehold-node-" + node);
@@ -83,6 +82,7 @@ final class DeposedLeaderTest {
     }
 
     @ParameterizedTest
+    @Tag("long")
     @CsvSource({"NONE, new", "NO_WAIT, old"})
     void aReadIsStale_onlyIfTheNewLeaderSkipsItsWait(Mutant mutant, String expected, @TempDir Path root) throws IOException {
         try (Nodes nodes = new Nodes(root, 3, mutant, SLOWNESS)) {

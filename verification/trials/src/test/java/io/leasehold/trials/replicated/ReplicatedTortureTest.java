@@ -1,23 +1,72 @@
 package io.leasehold.trials.replicated;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import io.leasehold.testsupport.Tier;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
-/// A short run of `bin/leasehold torture --replicas 3`. `-Dleasehold.seed=s` chooses the order of the strikes.
-@Tag("long")
+/// Short runs of `bin/leasehold torture --replicas 3`. `-Dleasehold.seed=s` chooses the order of the strikes.
 @EnabledOnOs({OS.LINUX, OS.MAC})
+@Timeout(900)
 final class ReplicatedTortureTest {
-    @Test
-    void aClusterOutlivesEachKindOfStrike() throws Exception {
+    /// A run ends at the first failure, which is usually in the first round.
+    private static final int MUTANT_ROUNDS_MAX = 12;
+    /// What the checks say of lost writes, or a node of a log that has gone back. A hang or a fault of the trial does not count.
+    private static final String LOSS = "refuses to start|the counter is|the queue (gave|has)|not linearizable";
+
+    private static Report run(int rounds, Mutant mutant, Set<Strike> strikes) throws Exception {
         long seed = Long.getLong("leasehold.seed", Tier.QUICK_SEED);
-        var plan = new ReplicatedTorture.Plan(3, Strike.values().length, 4, seed, Mutant.NONE);
-        Report report = ReplicatedTorture.run(plan, System.err::println);
+        return ReplicatedTorture.run(new ReplicatedTorture.Plan(3, rounds, 4, seed, mutant, strikes), System.err::println);
+    }
+
+    private static Report outlive(Set<Strike> strikes) throws Exception {
+        Report report = run(strikes.size(), Mutant.NONE, strikes);
         assertThat(report.hasPassed()).as("%s", report).isTrue();
-        assertThat(report.strikes).containsOnlyKeys(Strike.values());
+        assertThat(report.strikes).containsOnlyKeys(strikes);
+        return report;
+    }
+
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void aHistoryIsLinearizable_throughAPartitionBadDisksAndPowerLoss() throws Exception {
+        Report report = outlive(EnumSet.of(Strike.LEADER_ISOLATED, Strike.LEADER_SYNC_HUNG, Strike.SYNC_FAILED, Strike.FILE_LOST,
+                Strike.POWER_LOST_IN_RENAME, Strike.POWER_LOST_AFTER_RESET));
+        assertThat(report.segments).isNotEmpty();
+    }
+
+    @Test
+    @Tag("long")
+    void aClusterOutlivesEachKindOfStrike() throws Exception {
+        assertThat(outlive(Strike.named(List.of())).snapshots).isNotEmpty();
+    }
+
+    @ParameterizedTest
+    @Tag("long")
+    @EnabledOnOs(OS.LINUX)
+    @CsvSource({"NO_COMPOSED_APPENDS, POWER_LOST_AFTER_RESET", "NO_LOG_SYNC, POWER_LOST", "NO_DIRECTORY_SYNC, POWER_LOST"})
+    void aPowerLossExposesAMutant(Mutant mutant, Strike strike) throws Exception {
+        Report report = run(MUTANT_ROUNDS_MAX, mutant, Set.of(strike));
+        assertThat(report.failure).as("%s", report).containsPattern(LOSS);
+    }
+
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void strikesAreChosenByNameOrFamily() {
+        assertThat(Strike.named(List.of())).containsExactly(Strike.values());
+        assertThat(Strike.named(List.of("power", " Leader-killed", "DISK_FULL")))
+                .contains(Strike.POWER_LOST, Strike.POWER_LOST_TWICE, Strike.LEADER_KILLED, Strike.DISK_FULL)
+                .doesNotContain(Strike.FOLLOWER_KILLED, Strike.SYNC_SLOW);
+        assertThatIllegalArgumentException().isThrownBy(() -> Strike.named(List.of("flood")))
+                .withMessageContainingAll("flood", "disk-full");
     }
 }

@@ -1,0 +1,119 @@
+package io.leasehold.trials.replicated;
+
+import io.leasehold.testkit.Await;
+import io.leasehold.trials.disk.Loss;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+
+/// The strikes in which all nodes lose power at once. Each node must start afterwards.
+final class PowerLosses {
+    /// One disk in so many keeps nothing that was not synced.
+    private static final int TOTAL_LOSS_ODDS = 3;
+    private static final int SYNCS_SPARED_MAX = 12;
+    private static final int RESETS = 4;
+    /// Time for the leader to connect again and repeat its append, but not to miss its majority.
+    private static final Duration BETWEEN_RESETS = Duration.ofMillis(200);
+
+    private PowerLosses() {
+    }
+
+    /// No node has a copy to spare of the last writes.
+    static void atOnce(Round round) throws IOException, InterruptedException {
+        List<Integer> order = round.nodesFrom(true);
+        round.leaveBareMajority(order);
+        cut(round, false);
+        restart(round, order);
+    }
+
+    static void inSync(Round round) throws IOException, InterruptedException {
+        List<Integer> order = round.nodesFrom(true);
+        order.forEach(node -> round.nodes().disk(node).hangAfter(round.random().nextInt(SYNCS_SPARED_MAX)));
+        awaitMajorityOrLeaderHung(round, order);
+        cut(round, false);
+        restart(round, order);
+    }
+
+    static void inRename(Round round) throws IOException, InterruptedException {
+        List<Integer> order = round.nodesFrom(true);
+        order.forEach(node -> round.nodes().disk(node).hangDirectories());
+        awaitMajorityOrLeaderHung(round, order);
+        cut(round, false);
+        restart(round, order);
+    }
+
+    /// A follower is writing many entries with one sync, or is taking over a snapshot.
+    static void inCatchUp(Round round) throws IOException, InterruptedException {
+        Nodes nodes = round.nodes();
+        List<Integer> order = round.nodesFrom(true);
+        int follower = order.getLast();
+        nodes.network().isolate(follower, false);
+        if (round.random().nextBoolean()) {
+            round.details().accept("by a snapshot");
+            round.awaitPurge(order.getFirst());
+            nodes.disk(follower).hangAfter(round.random().nextInt(SYNCS_SPARED_MAX));
+        } else {
+            round.awaitWrites();
+            nodes.disk(follower).hangAfter(0);
+        }
+        nodes.network().heal();
+        round.awaitHits(follower, 1);
+        cut(round, false);
+        restart(round, order);
+    }
+
+    /// Each write needs the sync of a follower, which hangs, so no write may be acknowledged however often the leader sends it.
+    static void afterReset(Round round) throws IOException, InterruptedException {
+        Nodes nodes = round.nodes();
+        List<Integer> order = round.nodesFrom(true);
+        List<Integer> followers = order.subList(1, order.size() - round.leaveBareMajority(order).size());
+        followers.forEach(node -> nodes.disk(node).hangAfter(0));
+        round.awaitHits(followers.getFirst(), 1);
+        for (int reset = 0; reset < RESETS; reset++) {
+            followers.forEach(node -> nodes.network().reset(order.getFirst(), node));
+            // A sound cluster shows nothing that could be waited for.
+            Thread.sleep(BETWEEN_RESETS);
+        }
+        cut(round, true);
+        restart(round, order);
+    }
+
+    static void twice(Round round) throws IOException, InterruptedException {
+        Nodes nodes = round.nodes();
+        List<Integer> order = round.nodesFrom(true);
+        cut(round, false);
+        for (int node : order) {
+            nodes.disk(node).hangAfter(round.random().nextInt(2 * SYNCS_SPARED_MAX));
+            nodes.start(node);
+        }
+        Await.until(Nodes.HANG, "a sync hangs", () -> order.stream().anyMatch(node -> nodes.disk(node).hits() > 0
+                || !nodes.child(node).isAlive()));
+        cut(round, false);
+        restart(round, order);
+    }
+
+    /// No further write may come after either, so the other nodes may have nothing more to sync.
+    private static void awaitMajorityOrLeaderHung(Round round, List<Integer> order) {
+        Await.until(Nodes.HANG, "syncs hang", () -> round.nodes().disk(order.getFirst()).hits() > 0
+                || 2 * order.stream().filter(node -> round.nodes().disk(node).hits() > 0).count() >= order.size());
+    }
+
+    private static void cut(Round round, boolean isTotal) throws IOException, InterruptedException {
+        Nodes nodes = round.nodes();
+        nodes.killAll();
+        for (int node : nodes.all()) {
+            nodes.disk(node).heal();
+            nodes.disk(node).medium()
+                    .losePower(isTotal || round.random().nextInt(TOTAL_LOSS_ODDS) == 0 ? Loss.TOTAL : Loss.partial(round.random()));
+        }
+        nodes.network().heal();
+    }
+
+    /// The old leader comes back last, when the others have written over whatever only it had.
+    private static void restart(Round round, List<Integer> order) throws IOException {
+        round.nodes().network().isolate(order.getFirst(), false);
+        round.nodes().restart(order);
+        round.awaitWrites();
+        round.nodes().network().heal();
+    }
+}
