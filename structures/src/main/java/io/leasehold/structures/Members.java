@@ -4,6 +4,7 @@ import com.google.common.base.Preconditions;
 import io.leasehold.lease.Cluster;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.Session;
+import io.leasehold.structures.internal.replicated.Checkups;
 import io.leasehold.structures.internal.replicated.ClusterClient;
 import io.leasehold.structures.internal.replicated.Peers;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
@@ -51,6 +52,35 @@ public final class Members {
     public record Replica(int group, int leader, long term, long lag, long storedBytes, List<Integer> voters, boolean hasSuspendedObject) {
     }
 
+    /// What a member says of its own disk and replicas. Immutable.
+    public static final class Health {
+        private final Answer.Health said;
+
+        private Health(Answer.Health said) {
+            this.said = said;
+        }
+
+        /// A sentence for each thing that is wrong, such as a hung disk or a damaged file; empty if the member is well.
+        public List<String> troubles() {
+            return said.troubles();
+        }
+
+        /// How long its last sync took, or the current one has taken if that is longer.
+        public Duration syncTime() {
+            return Duration.ofNanos(said.syncNanos());
+        }
+
+        /// How many committed entries its replicas have yet to apply.
+        public long unappliedEntries() {
+            return said.unappliedEntries();
+        }
+
+        /// How many damaged files it has found and not yet mended.
+        public int damagedFiles() {
+            return said.damagedFiles();
+        }
+    }
+
     Members(Session session) {
         Preconditions.checkArgument(session.isDurable(), "the client's node is not durable, so it has no members; start it with --data");
         client = ClusterClient.of(session, MapOptions.defaults().timeout());
@@ -86,6 +116,17 @@ public final class Members {
                 suspended.contains(one.group()))).toList();
         return new Member(member.node(), member.address(), state, status.isPresent(), status.map(Answer.Status::roomBytes).orElse(0L),
                 replicas);
+    }
+
+    /// Asks one member how it is. A node of 0.2.0 reports nothing.
+    ///
+    /// @return empty if it does not respond
+    public Optional<Health> health(int node) {
+        if (!client.peers().holders(0).contains(node)) {
+            List<Member> _ = list();
+        }
+        return client.peers().describe(node, SUPPORT_TIMEOUT).flatMap(_ -> Checkups.of(client.peers(), node, SUPPORT_TIMEOUT))
+                .map(Health::new);
     }
 
     /// Admits a node. When it runs with an empty data directory, it gets the replicas that groups lack.

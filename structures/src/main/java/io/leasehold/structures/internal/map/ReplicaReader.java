@@ -23,7 +23,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
@@ -37,10 +36,10 @@ import org.jspecify.annotations.Nullable;
 /// read that fails, or that finds an entry due, goes through the log instead.
 public final class ReplicaReader {
     private static final System.Logger LOG = System.getLogger(ReplicaReader.class.getName());
-    /// The client's clock may be so much slower than the leader's.
+    /// The client's clock may be so much slower than the leader's on nodes of 0.2.0. Later ones allow for all drift themselves.
     private static final int DRIFT_PART = 100;
-    /// A reader asks for the next authority in the background when so much of the last is left.
-    private static final long RENEWAL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+    /// A reader asks for the next authority in the background when this part of the longest that it has had is left.
+    private static final int RENEWAL_PART = 3;
     /// A read whose leader has changed tries the new one, and then the log.
     private static final int ATTEMPTS = 2;
 
@@ -52,6 +51,7 @@ public final class ReplicaReader {
     private final boolean isOneSided;
     private final LongSupplier clock;
     private volatile @Nullable View view;
+    private volatile long longestNanos;
     // Guarded by this.
     private @Nullable CompletableFuture<Void> renewal;
     private boolean isClosed;
@@ -99,7 +99,7 @@ public final class ReplicaReader {
             if (after == null || completedNanos - after.untilNanos >= 0) {
                 deadline = deadline != null ? deadline : client.begin(what);
                 after = renew(deadline);
-            } else if (after.untilNanos - completedNanos < RENEWAL_NANOS) {
+            } else if (after.untilNanos - completedNanos < longestNanos / RENEWAL_PART) {
                 CompletableFuture<Void> _ = startRenewal();
             }
             // No other node has led between two authorities of one term.
@@ -235,6 +235,7 @@ public final class ReplicaReader {
         long untilNanos = askedNanos + authority.remainingNanos() - authority.remainingNanos() / DRIFT_PART;
         long originMicros = reply.response().timeMicros() - askedNanos / 1000;
         View known = view;
+        longestNanos = Math.max(known != null && known.term == authority.term() ? longestNanos : 0, authority.remainingNanos());
         try {
             Session session = client.peers().link(reply.node()).session();
             boolean isSame = known != null && known.session.equals(session) && known.heap.equals(authority.heap());

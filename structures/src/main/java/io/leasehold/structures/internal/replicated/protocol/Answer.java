@@ -110,6 +110,16 @@ public sealed interface Answer {
     record Support(List<List<String>> types, List<Integer> suspendedGroups) implements Answer {
     }
 
+    /// Whether a node can sync, apply and serve.
+    ///
+    /// @param troubles a sentence for each thing that is wrong
+    /// @param isSettled whether nothing has been wrong for a while
+    /// @param syncNanos how long its last sync took, or the current one has
+    /// @param unappliedEntries how many committed entries its replicas have yet to apply
+    record Health(List<String> troubles, boolean isSettled, long syncNanos, int damagedFiles, long unappliedEntries) implements Answer {
+        public static final Health WELL = new Health(List.of(), true, 0, 0, 0);
+    }
+
     static Answer decode(Decoder in) {
         int code = in.u8();
         return switch (code) {
@@ -131,6 +141,7 @@ public sealed interface Answer {
             case 22 -> new Status(in.i64(), in.i64(), Layout.decode(in),
                     in.list(each -> new Progress(each.i32(), each.i32(), each.i64(), each.i64(), each.i64(), each.list(Decoder::i32))));
             case 23 -> new Support(in.list(each -> each.list(Decoder::text)), in.list(Decoder::i32));
+            case 24 -> new Health(in.list(Decoder::text), in.bool(), in.i64(), in.i32(), in.i64());
             default -> throw Decoder.unknown("answer", code);
         };
     }
@@ -148,6 +159,8 @@ public sealed interface Answer {
             case Suspended suspended -> out.u8(9).bool(suspended.isLogged).text(suspended.reason);
             case Support support -> out.u8(23).list(support.types, (each, type) -> each.list(type, Encoder::text))
                     .list(support.suspendedGroups, Encoder::i32);
+            case Health health -> out.u8(24).list(health.troubles, Encoder::text).bool(health.isSettled).i64(health.syncNanos)
+                    .i32(health.damagedFiles).i64(health.unappliedEntries);
             case Value value -> out.u8(16).i64(value.value);
             case Data data -> out.u8(17).bytes(data.bytes);
             case Edited edited -> out.u8(18)

@@ -37,6 +37,11 @@ public final class Decoder {
         return buffer;
     }
 
+    /// Whether a field follows that a later release has added at the end.
+    public boolean hasMore() {
+        return buffer.hasRemaining();
+    }
+
     public int u8() {
         return Byte.toUnsignedInt(require(1).get());
     }

@@ -55,6 +55,10 @@ public record Request(long cluster, int group, Body body) {
     public record Types() implements Body {
     }
 
+    /// Asks any node how it is: `Health`.
+    public record Checkup() implements Body {
+    }
+
     public static Request decode(byte[] bytes) {
         return Decoder.read(bytes, in -> {
             int version = in.u8();
@@ -76,6 +80,7 @@ public record Request(long cluster, int group, Body body) {
             case 6 -> new Names(in.text());
             case 7 -> new Query(in.i32(), in.bool(), in.bytes());
             case 8 -> new Types();
+            case 9 -> new Checkup();
             default -> throw Decoder.unknown("request", code);
         };
     }
@@ -91,6 +96,7 @@ public record Request(long cluster, int group, Body body) {
             case Names names -> out.u8(6).text(names.after);
             case Query query -> out.u8(7).i32(query.slot).bool(query.trustsClocks).bytes(query.operation);
             case Types _ -> out.u8(8);
+            case Checkup _ -> out.u8(9);
         }
         return out.toBytes();
     }

@@ -1,0 +1,33 @@
+package io.leasehold.structures.internal.replicated;
+
+import io.leasehold.lease.LeaseException;
+import io.leasehold.structures.internal.replicated.protocol.Answer;
+import io.leasehold.structures.internal.replicated.protocol.Request;
+import java.time.Duration;
+import java.util.Optional;
+
+/// Asks a node how it is.
+public final class Checkups {
+    private Checkups() {
+    }
+
+    /// A node of 0.2.0 knows of no trouble.
+    ///
+    /// @return empty if it does not respond within about `timeout`
+    public static Optional<Answer.Health> of(Peers peers, int node, Duration timeout) {
+        return ask(peers, node, timeout).map(answer -> answer instanceof Answer.Health health ? health : Answer.Health.WELL);
+    }
+
+    /// Whether a node responds, and is of a later release than 0.2.0.
+    public static boolean areKnownTo(Peers peers, int node, Duration timeout) {
+        return ask(peers, node, timeout).filter(Answer.Health.class::isInstance).isPresent();
+    }
+
+    private static Optional<Answer> ask(Peers peers, int node, Duration timeout) {
+        try {
+            return Optional.of(peers.call(node, new Request(peers.cluster(), 0, new Request.Checkup()).encode(), timeout).answer());
+        } catch (LeaseException _) {
+            return Optional.empty();
+        }
+    }
+}
