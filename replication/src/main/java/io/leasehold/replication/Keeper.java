@@ -32,18 +32,20 @@ final class Keeper {
     private final Admission admission;
     private final Neighbours neighbours;
     private final ClusterClient client;
+    private final Health health;
     private final int self;
     /// The one request to the catalogue that is in flight. Without a majority it takes its whole timeout, and the rounds must go on.
     private Future<?> errand = CompletableFuture.completedFuture(null);
     /// The layout as of a moment after a group was seen to differ from this node's copy, which may be out of date.
     private final AtomicReference<@Nullable Layout> confirmed = new AtomicReference<>();
 
-    Keeper(DataDirectory data, Groups groups, Admission admission, Neighbours neighbours, ClusterClient client) {
+    Keeper(DataDirectory data, Groups groups, Admission admission, Neighbours neighbours, ClusterClient client, Health health) {
         this.data = data;
         this.groups = groups;
         this.admission = admission;
         this.neighbours = neighbours;
         this.client = client;
+        this.health = health;
         self = data.identity().node();
     }
 
@@ -150,6 +152,9 @@ final class Keeper {
                 send(new Operation.Find(""));
             }
             return;
+        }
+        if (!health.report().troubles().isEmpty()) {
+            groups.handOver(group, voters.stream().map(Layout.Member::node).toList());
         }
         layout.group(group).ifPresent(wanted -> {
             if (wanted.holders().size() > wanted.nodes().size()) {

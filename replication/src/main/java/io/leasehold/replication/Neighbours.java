@@ -1,5 +1,6 @@
 package io.leasehold.replication;
 
+import io.leasehold.structures.internal.replicated.Checkups;
 import io.leasehold.structures.internal.replicated.Peers;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
 import io.leasehold.structures.internal.replicated.protocol.Place;
@@ -24,6 +25,8 @@ final class Neighbours {
     private final LongSupplier clock;
     private final Map<Integer, Heard> heard = new ConcurrentHashMap<>();
     private final Map<Integer, Integer> misses = new ConcurrentHashMap<>();
+    /// The members that have shown to be of a later release than 0.2.0, to which none returns.
+    private final Set<Integer> upgraded = ConcurrentHashMap.newKeySet();
     private final Set<Integer> asking = ConcurrentHashMap.newKeySet();
 
     /// @param sinceNanos since when the node has responded each time
@@ -44,6 +47,7 @@ final class Neighbours {
         List<Integer> members = peers.holders(Place.CATALOGUE.group());
         heard.keySet().retainAll(members);
         misses.keySet().retainAll(members);
+        upgraded.retainAll(members);
         for (int node : members) {
             if (node != self && asking.add(node)) {
                 Thread.ofVirtual().name("leasehold-neighbour").start(() -> ask(node, aboutObjects));
@@ -57,6 +61,9 @@ final class Neighbours {
             Heard before = heard.get(node);
             if (status.isPresent()) {
                 misses.remove(node);
+                if (!upgraded.contains(node) && Checkups.areKnownTo(peers, node, TIMEOUT)) {
+                    upgraded.add(node);
+                }
                 heard.put(node, new Heard(status.get().roomBytes(), before != null ? before.sinceNanos : clock.getAsLong(),
                         aboutObjects ? peers.support(node, TIMEOUT) : Optional.empty()));
             } else {
@@ -76,6 +83,12 @@ final class Neighbours {
     /// The others that respond.
     List<Integer> responding() {
         return List.copyOf(heard.keySet());
+    }
+
+    /// Whether a member of 0.2.0 may be running, which would stop at an authority of another length than the usual one.
+    boolean mayIncludeEarlierRelease() {
+        return peers.holders(Place.CATALOGUE.group()).stream()
+                .anyMatch(node -> node != self && !upgraded.contains(node) && misses.getOrDefault(node, 0) < MISSES_PER_WARNING);
     }
 
     boolean hasRespondedFor(int node, Duration time) {

@@ -40,19 +40,21 @@ final class Provider implements CallProvider {
     private final DataDirectory data;
     private final Supplier<@Nullable Groups> groups;
     private final Supplier<Answer.Status> status;
+    private final Health health;
     /// Ratis may block, as to store a vote, and a connection's thread must not.
     private final ExecutorService raftThreads =
             Executors.newCachedThreadPool(Thread.ofPlatform().daemon().name("leasehold-raft").factory());
 
     /// @param groups gives `null` until the node has joined its cluster
     Provider(Guard guard, ReplicaQuotas quotas, ObjectHost objects, DataDirectory data, Supplier<@Nullable Groups> groups,
-            Supplier<Answer.Status> status) {
+            Supplier<Answer.Status> status, Health health) {
         this.guard = guard;
         this.quotas = quotas;
         this.objects = objects;
         this.data = data;
         this.groups = groups;
         this.status = status;
+        this.health = health;
     }
 
     @Override
@@ -89,6 +91,9 @@ final class Provider implements CallProvider {
         Groups all = groups.get();
         if (request.body() instanceof Request.Describe) {
             return now(status.get());
+        }
+        if (request.body() instanceof Request.Checkup) {
+            return now(health.report());
         }
         if (request.body() instanceof Request.Types) {
             return now(new Answer.Support(objects.signatures(), all == null ? List.of() : all.where(Structures::hasSuspendedObject)));
@@ -149,7 +154,8 @@ final class Provider implements CallProvider {
             case Request.Authorise authorise -> authorise.slot();
             case Request.Await await -> await.slot();
             case Request.Query query -> query.slot();
-            case Request.Describe _, Request.Types _, Request.Raft _, Request.Names _ -> throw new IllegalStateException("served before");
+            case Request.Describe _, Request.Types _, Request.Checkup _, Request.Raft _, Request.Names _ ->
+                throw new IllegalStateException("served before");
         };
         Place place = new Place(request.group(), slot);
         Held held = proposer.replica().find(slot);

@@ -7,6 +7,7 @@ import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.DurableNode;
 import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NodeOptions;
+import io.leasehold.lease.NodeReport;
 import io.leasehold.lease.NodeSettings;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
@@ -17,6 +18,8 @@ import io.leasehold.replication.disk.DataDirectory;
 import io.leasehold.replication.objects.ObjectHost;
 import io.leasehold.replication.raft.Groups;
 import io.leasehold.replication.raft.Surroundings;
+import io.leasehold.replication.raft.Timeouts;
+import io.leasehold.replication.state.Entry;
 import io.leasehold.replication.state.Tables;
 import io.leasehold.structures.internal.replicated.ClusterClient;
 import io.leasehold.structures.internal.replicated.Peers;
@@ -50,13 +53,15 @@ public final class ReplicationNode implements DurableNode {
     private static final Duration ROUND = Duration.ofMillis(100);
     private static final Duration STARTING_ROUND = Duration.ofMillis(10);
     private static final int ROUNDS_PER_POLL = 5;
-    private static final Duration PEER_TIMEOUT = Duration.ofSeconds(3);
-    /// Replicas may store this part of the node's memory. The rest is for quarantine and fragmentation, so that applying never lacks room.
-    private static final int STORED_PART = 2;
+    private static final Duration KEEPER_TIMEOUT = Duration.ofSeconds(3);
+    /// The longest that closing waits, as for a thread that hangs in a policy.
+    private static final int CLOSE_SECONDS_MAX = 60;
 
     private final NodeOptions options;
     private final Tls tls;
-    private final long unpooledBytes;
+    private final Footprint footprint;
+    private final Timeouts timeouts;
+    private final Health health;
     private final RandomGenerator random;
     private final InstantSource wallClock;
     private final DataDirectory data;
@@ -87,7 +92,9 @@ public final class ReplicationNode implements DurableNode {
     private ReplicationNode(NodeOptions options, NodeSettings settings, DataDirectory data, InstantSource wallClock,
             RandomGenerator random) {
         tls = settings.tls();
-        unpooledBytes = options.memoryBytes() - settings.pooledBytes();
+        footprint = new Footprint(options.memoryBytes(), settings.pooledBytes());
+        timeouts = new Timeouts(settings.electionTimeout());
+        health = new Health(options.node(), timeouts, options.clock());
         this.options = options;
         this.data = data;
         this.wallClock = wallClock;
@@ -96,7 +103,7 @@ public final class ReplicationNode implements DurableNode {
         guard = new Guard(options.policy(), new UUID(random.nextLong(), random.nextLong()).toString(), tls.authenticates());
         node = MemoryNode.startDurable(options.withPolicy(guard), settings,
                 new Provider(guard, new ReplicaQuotas(guard, () -> groups, options.clock()), objects, data, () -> groups,
-                        this::status));
+                        this::status, health));
         closers.push(data::close);
         closers.push(node::close);
     }
@@ -137,7 +144,7 @@ public final class ReplicationNode implements DurableNode {
     private void open(List<String> members) {
         Session applier = connect(guard.applier());
         applier.openOrCreate(Request.TARGET, Long.BYTES);
-        Tables memory = new Tables(applier, random);
+        Tables memory = new Tables(applier, random, this::requireFit);
         tables = memory;
         Session own = connect(AccessPolicy.NODE_PRINCIPAL);
         int self = options.node();
@@ -146,17 +153,22 @@ public final class ReplicationNode implements DurableNode {
                 number -> number == self ? own.successor(Duration.ZERO) : own.companion(members.get(number))), options.clock());
         peers = others;
         others.bindTo(data.identity().cluster());
-        ClusterClient client = new ClusterClient(others, PEER_TIMEOUT, options.clock(), random);
+        ClusterClient client = new ClusterClient(others, timeouts.stall(), options.clock(), random);
         Neighbours neighbours = new Neighbours(self, others, options.clock());
         Admission admission = new Admission(data, client, members, members.isEmpty()
                 ? new HostPort(node.advertisedAddress().host(), OptionalInt.of(node.advertisedAddress().port())).text()
                         : members.get(self));
         Surroundings surroundings = new Surroundings(memory, objects, options.clock(), wallClock, random,
-                group -> Math.min(roomBytes(), neighbours.roomBytes(group)), this::fail);
+                group -> Math.min(roomBytes(), neighbours.roomBytes(group)), timeouts,
+                () -> neighbours.mayIncludeEarlierRelease() ? Entry.Authorise.USUAL_MILLIS : timeouts.authorityMillis(), health::condition,
+                this::fail);
         if (data.identity().hasJoined()) {
             admission.requireOwnCluster();
             groups = new Groups(data, others, surroundings);
         }
+        Watchdog watchdog = new Watchdog(data, () -> groups, health, timeouts, options.clock(), this::fail);
+        watchdog.start(this::isControlThreadResponding);
+        closers.push(watchdog::close);
         Thread keeper = Thread.ofPlatform().daemon().name("leasehold-keeper-" + self)
                 .start(() -> keep(admission, neighbours, client, surroundings));
         closers.push(() -> stop(keeper, neighbours));
@@ -185,7 +197,7 @@ public final class ReplicationNode implements DurableNode {
             }
             Groups all = Objects.requireNonNullElseGet(groups, () -> new Groups(data, client.peers(), surroundings));
             groups = all;
-            Keeper keeper = new Keeper(data, all, admission, neighbours, client);
+            Keeper keeper = new Keeper(data, all, admission, neighbours, client, health);
             for (long round = 0; keeper.round(); round++) {
                 if (round % ROUNDS_PER_POLL == 0) {
                     neighbours.poll(!all.where(structures -> !structures.objects().isEmpty()).isEmpty());
@@ -203,9 +215,26 @@ public final class ReplicationNode implements DurableNode {
         }
     }
 
+    private boolean isControlThreadResponding() {
+        try {
+            NodeReport _ = node.report();
+            return true;
+        } catch (IllegalStateException _) {
+            return false;
+        }
+    }
+
+    /// Within their share, replicas wait until unreplicated structures have made room.
+    private void requireFit(long storedBytes) {
+        Peers others = peers;
+        if (storedBytes > footprint.limitBytes() && others != null) {
+            throw footprint.tooSmall(storedBytes, data, others);
+        }
+    }
+
     private long roomBytes() {
         Tables memory = tables;
-        return unpooledBytes / STORED_PART - (memory == null ? 0 : memory.storedBytes());
+        return footprint.limitBytes() - (memory == null ? 0 : memory.storedBytes());
     }
 
     private Answer.Status status() {
@@ -224,7 +253,12 @@ public final class ReplicationNode implements DurableNode {
             Throwable root = Throwables.getRootCause(cause);
             failure = cause instanceof UncheckedIOException || !(root instanceof IOException disk) ? cause
                     : DataDirectory.unusable(data.root(), disk);
-            LOG.log(Level.ERROR, "node " + options.node() + " stops, because it cannot keep its replicas", failure);
+            String why = "node " + options.node() + " stops, because it cannot keep its replicas";
+            if (failure instanceof UncheckedIOException explained) {
+                LOG.log(Level.ERROR, why + ": " + explained.getMessage());
+            } else {
+                LOG.log(Level.ERROR, why, failure);
+            }
             closeInBackground();
         }
     }
@@ -235,7 +269,7 @@ public final class ReplicationNode implements DurableNode {
     }
 
     private void stop(Thread keeper, Neighbours neighbours) {
-        Uninterruptibles.joinUninterruptibly(keeper, PEER_TIMEOUT);
+        Uninterruptibles.joinUninterruptibly(keeper, KEEPER_TIMEOUT);
         Tables memory = tables;
         if (keeper.isAlive() && memory != null) {
             // It may be loading a replica for which the node has no room.
@@ -261,16 +295,32 @@ public final class ReplicationNode implements DurableNode {
         return ended.copy();
     }
 
+    /// What a hung disk holds up goes on in the background, and the directory stays locked until then.
     @Override
-    public synchronized void close() {
+    public void close() {
         stopping.countDown();
-        try {
-            for (Runnable closer = closers.poll(); closer != null; closer = closers.poll()) {
-                closer.run();
+        Thread closer = Thread.ofPlatform().daemon().name("leasehold-node-close").start(this::closeAll);
+        for (int second = 0; closer.isAlive() && second < CLOSE_SECONDS_MAX; second++) {
+            Uninterruptibles.joinUninterruptibly(closer, Duration.ofSeconds(1));
+            if (health.condition().isDiskHung() || health.condition().isControlThreadHung()) {
+                break;
             }
-        } finally {
-            Throwable cause = failure;
-            boolean _ = cause == null ? ended.complete(null) : ended.completeExceptionally(cause);
+        }
+        if (closer.isAlive()) {
+            LOG.log(Level.WARNING, "node " + options.node() + " ends without waiting for its replicas, which hang");
+            Thread.ofPlatform().daemon().name("leasehold-node-close").start(node::close);
+        }
+        Throwable cause = failure;
+        boolean _ = cause == null ? ended.complete(null) : ended.completeExceptionally(cause);
+    }
+
+    private synchronized void closeAll() {
+        for (Runnable closer = closers.poll(); closer != null; closer = closers.poll()) {
+            try {
+                closer.run();
+            } catch (RuntimeException e) {
+                LOG.log(Level.WARNING, "node " + options.node() + " did not close in order", e);
+            }
         }
     }
 }

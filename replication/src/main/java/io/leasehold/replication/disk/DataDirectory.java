@@ -1,7 +1,10 @@
 package io.leasehold.replication.disk;
 
+import com.google.common.io.MoreFiles;
+import com.google.common.io.RecursiveDeleteOption;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.lang.System.Logger.Level;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileSystemException;
@@ -24,9 +27,13 @@ import java.util.stream.Stream;
 /// identity                      the format, the node and its cluster
 /// groups/ID/current/            a group's term, vote, members and log, as Ratis keeps them
 /// groups/ID/sm/snapshot.T_I     its state after entry I of term T
+/// watermarks/N                  the least that those files must hold; format 1 has none
 /// ```
 public final class DataDirectory implements AutoCloseable {
+    private static final System.Logger LOG = System.getLogger(DataDirectory.class.getName());
     private static final String IDENTITY = "identity";
+    private static final String REMEDY = ". Replace this member by `members remove` and `members add`, with an empty directory;"
+            + " if no majority of the others has the data, restore a backup";
     /// What a directory may hold and still count as empty.
     private static final Set<String> HARMLESS = Set.of("lock", "lost+found", IDENTITY + ".new");
     /// Closing any channel of a file drops the process's lock on it, so a second node of this process must not even open that file.
@@ -42,12 +49,12 @@ public final class DataDirectory implements AutoCloseable {
         this.identity = identity;
     }
 
-    /// Locks and checks a directory, and creates it if it is missing or empty. It cuts a torn entry off the end of a log.
+    /// Locks and checks a directory, and creates it if it is missing or empty. It repairs what a crash has left, and migrates format 1.
     ///
     /// @throws UncheckedIOException if the node cannot use it
     public static DataDirectory open(Path path, int node, RandomGenerator random) {
         try {
-            Path root = Files.createDirectories(path).toRealPath();
+            Path root = create(path.toAbsolutePath()).toRealPath();
             if (!Files.exists(root.resolve(IDENTITY))) {
                 requireEmpty(root);
             }
@@ -73,11 +80,21 @@ public final class DataDirectory implements AutoCloseable {
         }
     }
 
+    private static Path create(Path directory) throws IOException {
+        if (!Files.isDirectory(directory)) {
+            create(parentOf(directory));
+            Files.createDirectories(directory);
+            sync(parentOf(directory));
+        }
+        return directory;
+    }
+
     /// The failure of a node that cannot use its directory.
     public static UncheckedIOException unusable(Path path, IOException cause) {
         // The message of a FileSystemException may be nothing but a path.
         String reason = cause instanceof FileSystemException ? cause.toString() : cause.getMessage();
-        return new UncheckedIOException("cannot use the data directory " + path + ": " + reason, cause);
+        return new UncheckedIOException("cannot use the data directory " + path + ": " + reason + (cause instanceof Damage ? REMEDY : ""),
+                cause);
     }
 
     private static void requireEmpty(Path root) throws IOException {
@@ -89,24 +106,50 @@ public final class DataDirectory implements AutoCloseable {
 
     private static Identity check(Path root, int node, RandomGenerator random) throws IOException {
         if (!Files.exists(root.resolve(IDENTITY))) {
-            Identity fresh = new Identity(node, random.nextLong(1, Long.MAX_VALUE), 0, -1, List.of(), List.of());
-            write(root, fresh);
-            sync(Objects.requireNonNullElse(root.getParent(), root));
-            return fresh;
+            write(root, new Identity(Identity.FORMAT, node, random.nextLong(1, Long.MAX_VALUE), 0, -1, List.of(), List.of()));
+            sync(parentOf(root));
         }
-        Identity identity = Identity.parse(new String(Files.readAllBytes(root.resolve(IDENTITY)), StandardCharsets.UTF_8));
+        Identity identity = read(root);
         if (identity.node() != node) {
             throw new IOException("it belongs to node " + identity.node() + ", not to node " + node);
         }
-        GroupFiles.recover(root, identity.groups());
-        return identity;
+        GroupFiles.recover(root, identity);
+        if (identity.format() < Identity.FORMAT) {
+            write(root, identity.inCurrentFormat());
+        }
+        return identity.inCurrentFormat();
+    }
+
+    private static Identity read(Path root) throws IOException {
+        return Identity.parse(new String(Files.readAllBytes(root.resolve(IDENTITY)), StandardCharsets.UTF_8));
     }
 
     private static void write(Path root, Identity identity) throws IOException {
-        Path draft = Files.writeString(root.resolve(IDENTITY + ".new"), identity.text());
+        replace(root.resolve(IDENTITY), identity.text().getBytes(StandardCharsets.UTF_8));
+    }
+
+    /// Gives a file new contents, atomically and durably.
+    static void replace(Path file, byte[] bytes) throws IOException {
+        Path draft = Files.write(file.resolveSibling(file.getFileName() + ".new"), bytes);
         sync(draft);
-        Files.move(draft, root.resolve(IDENTITY), StandardCopyOption.ATOMIC_MOVE);
-        sync(root);
+        rename(draft, file);
+    }
+
+    /// Renames a file, atomically and durably.
+    static void rename(Path from, Path to) throws IOException {
+        Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
+        sync(parentOf(to));
+    }
+
+    /// Deletes a file, or a directory with all in it, if it exists.
+    static void delete(Path path) throws IOException {
+        if (Files.exists(path)) {
+            MoreFiles.deleteRecursively(path, RecursiveDeleteOption.ALLOW_INSECURE);
+        }
+    }
+
+    static Path parentOf(Path path) {
+        return Objects.requireNonNullElse(path.getParent(), path);
     }
 
     /// Forces a file, or the names in a directory, to the disk.
@@ -145,6 +188,20 @@ public final class DataDirectory implements AutoCloseable {
         } catch (IOException e) {
             throw unusable(root, e);
         }
+    }
+
+    /// Writes the identity anew if its file does not hold it.
+    public synchronized void mendIdentity() throws IOException {
+        Path file = root.resolve(IDENTITY);
+        try {
+            if (!lock.isOpen() || (Files.exists(file) && read(root).equals(identity))) {
+                return;
+            }
+        } catch (Damage _) {
+            // It is written below.
+        }
+        LOG.log(Level.WARNING, "{0} is damaged or missing; writing it anew", file);
+        write(root, identity);
     }
 
     @Override

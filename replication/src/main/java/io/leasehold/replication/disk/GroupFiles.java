@@ -1,23 +1,19 @@
 package io.leasehold.replication.disk;
 
-import com.google.common.io.MoreFiles;
-import com.google.common.io.RecursiveDeleteOption;
 import java.io.IOException;
-import java.lang.System.Logger.Level;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.stream.Stream;
 
-/// Checks the files of the groups before Ratis opens them, and finishes what a crash has interrupted.
+/// Where the files of the groups lie, and what is done to them while Ratis does not have them open.
 public final class GroupFiles {
-    private static final System.Logger LOG = System.getLogger(GroupFiles.class.getName());
     private static final String TRASH = "trash";
 
     private GroupFiles() {
@@ -38,65 +34,126 @@ public final class GroupFiles {
         return all(root).resolve(idOf(group).toString());
     }
 
-    /// Deletes a group that has stopped. A crash must not leave half of it where Ratis would open it.
+    /// They lie apart from the groups, so that an old copy of a group's whole directory is noticed too.
+    static Path watermarks(Path root) {
+        return root.resolve("watermarks");
+    }
+
+    static Path watermark(Path root, int group) {
+        return watermarks(root).resolve(String.valueOf(group));
+    }
+
+    static Path current(Path group) {
+        return group.resolve("current");
+    }
+
+    public static Path snapshots(Path group) {
+        return group.resolve("sm");
+    }
+
+    /// Where Ratis gathers the pieces of a snapshot, in a directory for each attempt.
+    static Path received(Path group) {
+        return group.resolve("tmp");
+    }
+
+    /// Deletes a group that has stopped, and that the identity does not list. A crash must not leave half of it where Ratis would open it.
     public static void delete(Path root, int group) throws IOException {
-        emptyTrash(root);
+        DataDirectory.delete(root.resolve(TRASH));
         Files.move(of(root, group), root.resolve(TRASH), StandardCopyOption.ATOMIC_MOVE);
-        emptyTrash(root);
+        DataDirectory.sync(all(root));
+        DataDirectory.sync(root);
+        Files.deleteIfExists(watermark(root, group));
+        DataDirectory.delete(root.resolve(TRASH));
     }
 
-    private static void emptyTrash(Path root) throws IOException {
-        if (Files.exists(root.resolve(TRASH))) {
-            MoreFiles.deleteRecursively(root.resolve(TRASH), RecursiveDeleteOption.ALLOW_INSECURE);
+    /// Checks all groups, finishes what a crash has interrupted, and gives those of format 1 their watermarks. It changes nothing unless
+    /// all pass.
+    static void recover(Path root, Identity identity) throws IOException {
+        Set<Integer> groups = new TreeSet<>(identity.groups());
+        DataDirectory.list(all(root)).stream().map(path -> path.getFileName().toString())
+                .filter(name -> name.matches("0{8}-0000-0001-0000-0000[0-7]\\p{XDigit}{7}"))
+                .forEach(name -> groups.add((int) UUID.fromString(name).getLeastSignificantBits()));
+        List<GroupCheck.Repair> repairs = new ArrayList<>();
+        for (int group : groups) {
+            repairs.addAll(check(root, group, identity));
+        }
+        Files.createDirectories(all(root));
+        Files.createDirectories(watermarks(root));
+        DataDirectory.sync(root);
+        carryOut(repairs);
+        for (Path watermark : DataDirectory.list(watermarks(root))) {
+            if (groups.stream().noneMatch(group -> watermark.equals(watermark(root, group)))) {
+                Files.delete(watermark);
+            }
+        }
+        DataDirectory.sync(all(root));
+        DataDirectory.sync(watermarks(root));
+        DataDirectory.delete(root.resolve(TRASH));
+    }
+
+    /// Does the same for one group, which Ratis has closed while the node runs.
+    public static void recover(Path root, int group, Identity identity) throws IOException {
+        carryOut(check(root, group, identity));
+    }
+
+    private static List<GroupCheck.Repair> check(Path root, int group, Identity identity) throws IOException {
+        Path directory = of(root, group);
+        Path watermark = watermark(root, group);
+        boolean isListed = identity.groups().contains(group);
+        if (isListed && !Files.exists(current(directory))) {
+            throw new Damage("the files of group " + group + " are missing from " + directory);
+        }
+        if (!isListed && !Files.exists(watermark) && LogFiles.list(directory).isEmpty()
+                && StoredSnapshot.list(snapshots(directory)).isEmpty()) {
+            // A crash has interrupted its creation.
+            return List.of(() -> DataDirectory.delete(directory));
+        }
+        if (identity.format() == Identity.FORMAT_WITHOUT_WATERMARKS) {
+            Mark inferred = GroupCheck.inferMark(directory);
+            return Stream.concat(new GroupCheck(directory, inferred).atRest(false).stream(),
+                    Stream.<GroupCheck.Repair>of(() -> DataDirectory.replace(watermark, inferred.encode()))).toList();
+        }
+        // The process may have been killed before it synced the watermark.
+        return Stream.concat(new GroupCheck(directory, Mark.read(watermark)).atRest(true).stream(),
+                Stream.<GroupCheck.Repair>of(() -> DataDirectory.sync(watermark))).toList();
+    }
+
+    private static void carryOut(Collection<GroupCheck.Repair> repairs) throws IOException {
+        for (GroupCheck.Repair repair : repairs) {
+            repair.carryOut();
         }
     }
 
-    /// Changes nothing unless all groups pass.
-    static void recover(Path root, List<Integer> expected) throws IOException {
-        for (int group : expected) {
-            if (!Files.exists(of(root, group).resolve("current/raft-meta"))) {
-                throw new IOException("the files of group " + group + " are missing from " + of(root, group));
-            }
-        }
-        Map<Path, Integer> torn = new TreeMap<>();
-        for (Path group : DataDirectory.list(all(root))) {
-            for (Path file : DataDirectory.list(group.resolve("current"))) {
-                if (file.getFileName().toString().startsWith("log_")) {
-                    LogSegment.findTornTail(file).ifPresent(position -> torn.put(file, position));
-                }
-            }
-        }
-        for (Map.Entry<Path, Integer> tail : torn.entrySet()) {
-            LOG.log(Level.WARNING, "cutting an entry that was not completely written off the end of {0}", tail.getKey());
-            try (FileChannel channel = FileChannel.open(tail.getKey(), StandardOpenOption.WRITE)) {
-                channel.truncate(tail.getValue()).force(true);
-            }
-        }
-        for (Path group : DataDirectory.list(all(root))) {
-            tidy(group);
-        }
-        emptyTrash(root);
+    /// Checks the vote, the members and the log of a group that runs, and writes its watermark anew if that is damaged.
+    ///
+    /// @param snapshotIndex the log up to here is not needed
+    /// @throws Damage also if Ratis changes the files at that moment
+    public static void scrub(Path group, Watermark watermark, long snapshotIndex) throws IOException {
+        watermark.mend();
+        new GroupCheck(group, watermark.mark()).whileRunning(snapshotIndex);
     }
 
-    /// Ratis installs a snapshot by moving the old directory aside and the new one in its place.
-    private static void tidy(Path group) throws IOException {
-        Path snapshots = group.resolve("sm");
-        for (Path file : DataDirectory.list(group)) {
-            String name = file.getFileName().toString();
-            if (name.startsWith("sm.") && !Files.exists(snapshots)) {
-                Files.move(file, snapshots);
-            } else if (name.startsWith("sm.") || name.equals("tmp") || name.equals(SnapshotFile.DRAFT)) {
-                MoreFiles.deleteRecursively(file, RecursiveDeleteOption.ALLOW_INSECURE);
-            }
+    /// What a group took of the node's memory when it last ran; 0 if that is unknown.
+    public static long storedBytes(Path root, int group) {
+        try {
+            return Mark.read(watermark(root, group)).storedBytes;
+        } catch (IOException _) {
+            return 0;
         }
     }
 
-    /// Forces the snapshots that a group has received to the disk, which Ratis does not before it deletes the log that they replace.
+    /// Forces the snapshot that a group has received to the disk, which Ratis does not before it deletes the log that it replaces.
     public static void syncReceived(Path group) throws IOException {
-        try (Stream<Path> files = Files.walk(group.resolve("tmp"))) {
+        try (Stream<Path> files = Files.walk(received(group))) {
             for (Path file : files.toList()) {
                 DataDirectory.sync(file);
             }
         }
+        DataDirectory.sync(group);
+    }
+
+    /// Deletes the pieces of snapshots that have not come whole.
+    public static void discardReceived(Path group) throws IOException {
+        DataDirectory.delete(received(group));
     }
 }

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /// Whose a data directory is, as its file `identity` says in lines of `key=value`. The last line is the CRC-32C of those before it.
@@ -18,8 +19,9 @@ import java.util.stream.Stream;
 /// @param generation that of the member; -1 until the node has founded or joined a cluster
 /// @param founders the nodes with which this one began the catalogue's group; empty if it joined later
 /// @param groups those whose logs must be there
-public record Identity(int node, long directory, long cluster, long generation, List<Integer> founders, List<Integer> groups) {
-    static final int FORMAT = 1;
+public record Identity(int format, int node, long directory, long cluster, long generation, List<Integer> founders, List<Integer> groups) {
+    static final int FORMAT = 2;
+    static final int FORMAT_WITHOUT_WATERMARKS = 1;
     private static final String CHECK = "crc32c=";
 
     public boolean hasJoined() {
@@ -27,20 +29,24 @@ public record Identity(int node, long directory, long cluster, long generation, 
     }
 
     public Identity asFounder(List<Integer> all) {
-        return new Identity(node, directory, cluster, 0, all, groups);
+        return new Identity(format, node, directory, cluster, 0, all, groups);
     }
 
     public Identity inCluster(long id, long memberGeneration) {
-        return new Identity(node, directory, id, memberGeneration, founders, groups);
+        return new Identity(format, node, directory, id, memberGeneration, founders, groups);
     }
 
     public Identity withGroup(int group, boolean isThere) {
-        return new Identity(node, directory, cluster, generation, founders,
+        return new Identity(format, node, directory, cluster, generation, founders,
                 Stream.concat(groups.stream().filter(other -> other != group), isThere ? Stream.of(group) : Stream.of()).sorted().toList());
     }
 
+    Identity inCurrentFormat() {
+        return new Identity(FORMAT, node, directory, cluster, generation, founders, groups);
+    }
+
     String text() {
-        String lines = "format=" + FORMAT + "\nnode=" + node + "\ndirectory=" + directory + "\ncluster=" + cluster + "\ngeneration="
+        String lines = "format=" + format + "\nnode=" + node + "\ndirectory=" + directory + "\ncluster=" + cluster + "\ngeneration="
                 + generation + "\nfounders=" + text(founders) + "\ngroups=" + text(groups) + "\n";
         return lines + CHECK + check(lines) + "\n";
     }
@@ -60,14 +66,13 @@ public record Identity(int node, long directory, long cluster, long generation, 
         List<String> lines = text.replace("\uFEFF", "").lines().map(String::strip).filter(line -> !line.isEmpty()).toList();
         String checked = lines.stream().limit(Math.max(0, lines.size() - 1)).map(line -> line + "\n").collect(Collectors.joining());
         if (lines.isEmpty() || !lines.getLast().equals(CHECK + check(checked))) {
-            throw new IOException("its file `identity` is damaged");
+            throw new Damage("its file `identity` is damaged");
         }
         Map<String, String> values = Splitter.on('\n').omitEmptyStrings().withKeyValueSeparator('=').split(checked);
-        if (!String.valueOf(FORMAT).equals(values.get("format"))) {
-            throw new IOException("it has format " + values.get("format") + ", and this release reads format " + FORMAT);
-        }
         Function<String, String> value = key -> values.getOrDefault(key, "");
-        return new Identity(Integer.parseInt(value.apply("node")), Long.parseLong(value.apply("directory")),
+        int format = IntStream.rangeClosed(1, FORMAT).filter(known -> String.valueOf(known).equals(value.apply("format"))).findAny()
+                .orElseThrow(() -> new IOException("it has format " + value.apply("format") + ", and this release reads up to " + FORMAT));
+        return new Identity(format, Integer.parseInt(value.apply("node")), Long.parseLong(value.apply("directory")),
                 Long.parseLong(value.apply("cluster")), Long.parseLong(value.apply("generation")), numbers(value.apply("founders")),
                 numbers(value.apply("groups")));
     }

@@ -48,23 +48,16 @@ public final class SnapshotFile {
 
     /// Lets `target` take all records. It never sees a damaged one.
     public static void read(Path file, Consumer<Supplier<byte[]>> target) throws IOException {
-        try (DataInputStream in = new DataInputStream(new BufferedInputStream(Files.newInputStream(file), BUFFER_BYTES))) {
-            long fileBytes = Files.size(file);
-            CRC32C crc = new CRC32C();
-            require(in.readLong() == MAGIC, file);
+        try (DataInputStream in = open(file)) {
+            Reader reader = new Reader(file, in);
             target.accept(() -> {
                 try {
-                    int length = in.readInt();
-                    require(length >= 0 && length < fileBytes, file);
-                    byte[] record = in.readNBytes(length);
-                    crc.update(record);
-                    require(in.readInt() == (int) crc.getValue(), file);
-                    return record;
+                    return reader.record(in.readInt());
                 } catch (IOException e) {
                     throw new UncheckedIOException(e);
                 }
             });
-            require(in.readInt() == END && in.read() < 0, file);
+            reader.require(in.readInt() == END && in.read() < 0);
         } catch (UncheckedIOException e) {
             throw e.getCause() instanceof EOFException ? damaged(file) : e.getCause();
         } catch (EOFException _) {
@@ -72,13 +65,52 @@ public final class SnapshotFile {
         }
     }
 
-    private static void require(boolean condition, Path file) throws IOException {
-        if (!condition) {
+    /// Checks all records, without knowing what they mean.
+    static void check(Path file) throws IOException {
+        try (DataInputStream in = open(file)) {
+            Reader reader = new Reader(file, in);
+            for (int length = in.readInt(); length != END; length = in.readInt()) {
+                byte[] _ = reader.record(length);
+            }
+            reader.require(in.read() < 0);
+        } catch (EOFException _) {
             throw damaged(file);
         }
     }
 
-    private static IOException damaged(Path file) {
-        return new IOException("the snapshot " + file + " is damaged");
+    private static DataInputStream open(Path file) throws IOException {
+        return new DataInputStream(new BufferedInputStream(Files.newInputStream(file), BUFFER_BYTES));
+    }
+
+    private static Damage damaged(Path file) {
+        return new Damage("the snapshot " + file + " is damaged");
+    }
+
+    private static final class Reader {
+        private final Path file;
+        private final DataInputStream in;
+        private final long fileBytes;
+        private final CRC32C crc = new CRC32C();
+
+        Reader(Path file, DataInputStream in) throws IOException {
+            this.file = file;
+            this.in = in;
+            fileBytes = Files.size(file);
+            require(in.readLong() == MAGIC);
+        }
+
+        byte[] record(int length) throws IOException {
+            require(length >= 0 && length < fileBytes);
+            byte[] record = in.readNBytes(length);
+            crc.update(record);
+            require(in.readInt() == (int) crc.getValue());
+            return record;
+        }
+
+        void require(boolean condition) throws Damage {
+            if (!condition) {
+                throw damaged(file);
+            }
+        }
     }
 }

@@ -10,10 +10,8 @@ import org.jspecify.annotations.Nullable;
 /// The leader's part of the rule for one-sided reads: it grants authorities, and it does nothing while one of an earlier leader may last.
 /// `authority.pml` among the tests is the model of this rule. Only the proposer passes it, and any thread may ask for the authority.
 final class Gate {
-    /// Fail-over may take this much longer, and a group with readers logs an entry at each half of it.
-    static final long AUTHORITY_NANOS = TimeUnit.MILLISECONDS.toNanos(700);
-    /// The clocks of two nodes may differ in rate by 1 %.
-    private static final long WAIT_NANOS = AUTHORITY_NANOS + AUTHORITY_NANOS / 50;
+    /// A clock may run so many tenths fast or slow, which is the most that Linux lets NTP slew it; chrony stays within 8.3 %.
+    private static final int DRIFT_TENTHS = 1;
     private static final long POLL_NANOS = 1_000_000;
 
     private final Replica replica;
@@ -22,7 +20,10 @@ final class Gate {
     private volatile @Nullable Authority authority;
 
     /// Until `untilNanos`, no later term acknowledges a write.
-    record Authority(long term, long untilNanos) {
+    record Authority(long term, long untilNanos, int millis) {
+        boolean isMostlyLeft(long nowNanos) {
+            return untilNanos - nowNanos > TimeUnit.MILLISECONDS.toNanos(millis) / 2;
+        }
     }
 
     Gate(Replica replica, LongSupplier clock) {
@@ -46,14 +47,19 @@ final class Gate {
 
     private boolean hasWaited() {
         OptionalLong last = replica.authorisedNanos();
-        return last.isEmpty() || clock.getAsLong() - last.getAsLong() >= WAIT_NANOS;
+        return last.isEmpty() || clock.getAsLong() - last.getAsLong() >= waitNanos(replica.authorityMillis());
+    }
+
+    /// How long a fast clock must wait to outlast an authority that slow clocks measure.
+    static long waitNanos(int authorityMillis) {
+        return Math.ceilDiv(TimeUnit.MILLISECONDS.toNanos(authorityMillis) * (10 + DRIFT_TENTHS), 10 - DRIFT_TENTHS);
     }
 
     /// Notes that this node has applied an authority of its own.
     ///
     /// @param proposedNanos a time before it appended that, and hence before any other node applied it
-    void grant(long term, long proposedNanos) {
-        authority = new Authority(term, proposedNanos + AUTHORITY_NANOS);
+    void grant(long term, long proposedNanos, int millis) {
+        authority = new Authority(term, proposedNanos + TimeUnit.MILLISECONDS.toNanos(millis), millis);
     }
 
     /// The latest authority, which may have ended.

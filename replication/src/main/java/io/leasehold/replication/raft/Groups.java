@@ -3,6 +3,7 @@ package io.leasehold.replication.raft;
 import com.google.common.base.Throwables;
 import com.google.common.collect.Sets;
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.leasehold.replication.disk.Damage;
 import io.leasehold.replication.disk.DataDirectory;
 import io.leasehold.replication.disk.GroupFiles;
 import io.leasehold.replication.state.Catalogue;
@@ -15,12 +16,10 @@ import io.leasehold.structures.internal.replicated.protocol.Request;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.System.Logger.Level;
-import java.nio.file.Files;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
@@ -30,8 +29,8 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
-import java.util.logging.Logger;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.ratis.protocol.ClientId;
@@ -42,7 +41,6 @@ import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.protocol.SetConfigurationRequest;
-import org.apache.ratis.protocol.SnapshotManagementRequest;
 import org.apache.ratis.protocol.TransferLeadershipRequest;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftConfiguration;
@@ -53,13 +51,16 @@ import org.jspecify.annotations.Nullable;
 /// The Raft groups of a node. One thread starts, reconfigures and stops them, and any may use the other methods.
 public final class Groups implements AutoCloseable {
     private static final System.Logger LOG = System.getLogger(Groups.class.getName());
-    private static final long ADMIN_TIMEOUT_MILLIS = 2_000;
+    /// For so long after a replica has started, first elections come quickly.
+    private static final Duration HURRY = Duration.ofSeconds(1);
+    private static final Duration RESIGN_TIMEOUT = Duration.ofSeconds(2);
     /// A follower gets the leadership only if it lacks fewer entries, since the group takes no writes until it has them.
     private static final long HANDOVER_LAG_MAX = 64;
     /// A reconfiguration starts its senders on another thread, so they are missing for a moment.
     private static final int HOPELESS_ROUNDS_MAX = 20;
 
     private final DataDirectory data;
+    private final Peers peers;
     private final Surroundings node;
     private final RaftServer server;
     private final ClientId client = ClientId.randomId();
@@ -70,22 +71,21 @@ public final class Groups implements AutoCloseable {
     private final Map<Integer, Set<RaftPeerId>> admitting = new HashMap<>();
     /// For how many rounds that has been without hope.
     private final Map<Integer, Integer> hopelessRounds = new HashMap<>();
-
-    private record Running(RaftServer.Division division, Proposer proposer) {
-    }
+    private long startedNanos;
 
     /// Starts the groups that the directory has.
     ///
     /// @throws UncheckedIOException if their files are damaged
     public Groups(DataDirectory data, Peers peers, Surroundings node) {
-        Settings.quietenLog();
+        RatisLog.install();
         this.data = data;
+        this.peers = peers;
         this.node = node;
         try {
             server = RaftServer.newBuilder().setServerId(Names.peer(data.identity().node(), data.identity().generation()))
-                    .setProperties(Settings.of(Files.createDirectories(GroupFiles.all(data.root()))))
-                    .setParameters(new Transport(peers).asParameters()).setOption(RaftStorage.StartupOption.RECOVER)
-                    .setStateMachineRegistry(id -> new Replica(Names.group(id), GroupFiles.of(data.root(), Names.group(id)), node)).build();
+                    .setProperties(Settings.of(GroupFiles.all(data.root()), node.timeouts()))
+                    .setParameters(new Transport(peers, running::get, node).asParameters()).setOption(RaftStorage.StartupOption.RECOVER)
+                    .setStateMachineRegistry(id -> new Replica(Names.group(id), data.root(), node)).build();
         } catch (IOException e) {
             throw failure(e);
         }
@@ -101,14 +101,13 @@ public final class Groups implements AutoCloseable {
     }
 
     private UncheckedIOException failure(Exception cause) {
-        return DataDirectory.unusable(data.root(), new IOException(Throwables.getRootCause(cause).getMessage(), cause));
+        Throwable root = Throwables.getRootCause(cause);
+        return DataDirectory.unusable(data.root(), root instanceof Damage damage ? damage : new IOException(root.getMessage(), cause));
     }
 
     private void serve(int group) throws IOException {
-        RaftServer.Division division = server.getDivision(Names.group(group));
-        Proposer proposer = new Proposer(group, server, division.getInfo(), (Replica) division.getStateMachine(), node);
-        proposer.start();
-        running.put(group, new Running(division, proposer));
+        running.put(group, Running.start(group, server.getDivision(Names.group(group)), data.root(), node));
+        startedNanos = node.clock().getAsLong();
     }
 
     public Set<Integer> ids() {
@@ -118,7 +117,7 @@ public final class Groups implements AutoCloseable {
     /// The way into a group; `null` if this node has no replica of it.
     public @Nullable Proposer proposer(int group) {
         Running one = running.get(group);
-        return one == null ? null : one.proposer;
+        return one == null ? null : one.proposer();
     }
 
     /// This node's copy of the catalogue, which may be out of date; an empty one while it loads.
@@ -129,26 +128,43 @@ public final class Groups implements AutoCloseable {
 
     /// Handles a message from another replica. It may block, but not for the sync of an entry.
     public CompletableFuture<byte[]> receive(int group, Request.Raft call) throws IOException {
-        Proposer proposer = proposer(group);
-        if (proposer == null) {
+        Running one = running.get(group);
+        if (one == null) {
             throw new IOException("this node runs no replica of group " + group);
         }
-        return proposer.replica().receive(server, call);
+        return one.inbox().receive(call);
     }
 
     public List<Answer.Progress> progress() {
-        return new TreeMap<>(running).entrySet().stream().map(entry -> {
-            DivisionInfo role = entry.getValue().division.getInfo();
-            return new Answer.Progress(entry.getKey(), Names.node(role.getLeaderId()), role.getCurrentTerm(), role.getLastAppliedIndex(),
-                    entry.getValue().proposer.replica().contents() instanceof Structures structures ? structures.storedBytes() : 0,
-                    members(entry.getValue()).stream().map(Names::node).sorted().toList());
+        return new TreeMap<>(running).values().stream().map(one -> {
+            DivisionInfo role = one.division().getInfo();
+            return new Answer.Progress(one.group(), Names.node(role.getLeaderId()), role.getCurrentTerm(), role.getLastAppliedIndex(),
+                    one.storedBytes(), members(one).stream().map(Names::node).sorted().toList());
         }).toList();
+    }
+
+    /// It waits for nothing, whatever the disk does.
+    public List<Vitals> vitals() {
+        return running.values().stream().filter(one -> !one.replica().isStopped()).map(Running::vitals).toList();
+    }
+
+    /// Syncs the watermarks that have changed.
+    ///
+    /// @param isProbe whether to sync one in any case
+    /// @param timer runs each sync
+    public void syncWatermarks(boolean isProbe, Consumer<Runnable> timer) {
+        running.values().forEach(one -> one.syncWatermark(isProbe, timer));
+    }
+
+    /// Checks the files of all groups, and begins to mend what is damaged.
+    public void scrub() {
+        running.values().stream().filter(one -> !one.replica().isStopped()).forEach(one -> one.scrubber().scrub());
     }
 
     /// The groups whose structures at this node meet a condition.
     public List<Integer> where(Predicate<Structures> condition) {
-        return running.entrySet().stream().filter(entry -> entry.getValue().proposer.replica().contents() instanceof Structures structures
-                && condition.test(structures)).map(Map.Entry::getKey).toList();
+        return running.values().stream().filter(one -> one.replica().contents() instanceof Structures structures
+                && condition.test(structures)).map(Running::group).toList();
     }
 
     /// Sees that a replica of the group runs here.
@@ -157,13 +173,17 @@ public final class Groups implements AutoCloseable {
     public void ensure(int group, List<Layout.Member> founders) {
         Running known = running.get(group);
         // Ratis closes a replica that times out before it is a member, and does not store the first members before the first election.
-        if (known == null || !known.division.getInfo().isAlive() || (!founders.isEmpty() && members(known).isEmpty())) {
+        if (known == null || !known.division().getInfo().isAlive() || (!founders.isEmpty() && members(known).isEmpty())) {
             try {
-                stop(group);
+                if (known != null) {
+                    stop(group);
+                    GroupFiles.recover(data.root(), group, data.identity());
+                }
+                Settings.hurry(server.getProperties(), node.timeouts(), true);
                 check(server.groupManagement(GroupManagementRequest.newAdd(client, server.getId(), calls.incrementAndGet(),
                         RaftGroup.valueOf(Names.group(group), Names.peers(founders)), false)));
-                DataDirectory.sync(GroupFiles.of(data.root(), group));
-                DataDirectory.sync(GroupFiles.all(data.root()));
+                // The replica sends and takes no message until it is served.
+                data.update(identity -> identity.withGroup(group, true));
                 serve(group);
             } catch (IOException e) {
                 throw failure(e);
@@ -186,8 +206,7 @@ public final class Groups implements AutoCloseable {
     private void stop(int group) throws IOException {
         Running stopped = running.remove(group);
         if (stopped != null) {
-            stopped.proposer.close();
-            stopped.proposer.replica().stop();
+            stopped.stop();
             check(server.groupManagement(
                     GroupManagementRequest.newRemove(client, server.getId(), calls.incrementAndGet(), Names.group(group), false, false)));
         }
@@ -200,7 +219,7 @@ public final class Groups implements AutoCloseable {
     }
 
     private static Set<RaftPeerId> members(Running one) {
-        return one.division.getRaftConf().getAllPeers().stream().map(RaftPeer::getId).collect(Collectors.toSet());
+        return one.division().getRaftConf().getAllPeers().stream().map(RaftPeer::getId).collect(Collectors.toSet());
     }
 
     /// Whether the group consists of these members and no others, and this node has applied the entry that says so.
@@ -209,8 +228,8 @@ public final class Groups implements AutoCloseable {
         if (one == null) {
             return false;
         }
-        RaftConfiguration now = one.division.getRaftConf();
-        return now.getPreviousPeers().isEmpty() && now.getLogEntryIndex() <= one.division.getInfo().getLastAppliedIndex()
+        RaftConfiguration now = one.division().getRaftConf();
+        return now.getPreviousPeers().isEmpty() && now.getLogEntryIndex() <= one.division().getInfo().getLastAppliedIndex()
                 && Set.copyOf(now.getAllPeers()).equals(Set.copyOf(Names.peers(wanted)));
     }
 
@@ -218,7 +237,7 @@ public final class Groups implements AutoCloseable {
     public boolean isIdle(int group) {
         Future<?> chore = chores.get(group);
         Running one = running.get(group);
-        return (chore == null || chore.isDone()) && one != null && one.division.getRaftConf().getPreviousPeers().isEmpty();
+        return (chore == null || chore.isDone()) && one != null && one.division().getRaftConf().getPreviousPeers().isEmpty();
     }
 
     /// Begins the next step towards other members of a group that this node leads. Ratis first has new ones catch up, and gives up if they
@@ -241,43 +260,54 @@ public final class Groups implements AutoCloseable {
     public void abandonIfStuck(int group, List<Layout.Member> wanted) {
         Running one = running.get(group);
         Future<?> chore = chores.get(group);
-        if (one == null || chore == null || chore.isDone() || !one.proposer.isLeader()) {
+        if (one == null || chore == null || chore.isDone() || !one.proposer().isLeader()) {
             admitting.remove(group);
             hopelessRounds.remove(group);
             return;
         }
-        Set<RaftPeerId> promising = one.division.getInfo().getRoleInfoProto().getLeaderInfo().getFollowerInfoList().stream()
+        Set<RaftPeerId> promising = one.division().getInfo().getRoleInfoProto().getLeaderInfo().getFollowerInfoList().stream()
                 .map(follower -> RaftPeerId.valueOf(follower.getId().getId()))
                 .filter(id -> Names.peers(wanted).stream().anyMatch(peer -> peer.getId().equals(id))).collect(Collectors.toSet());
         if (promising.containsAll(Sets.difference(admitting.getOrDefault(group, Set.of()), members(one)))) {
             hopelessRounds.remove(group);
         } else if (hopelessRounds.merge(group, 1, Integer::sum) == HOPELESS_ROUNDS_MAX) {
             admitting.remove(group);
-            begin(group, () -> server.transferLeadership(new TransferLeadershipRequest(client, server.getId(), Names.group(group),
-                    calls.incrementAndGet(), null, ADMIN_TIMEOUT_MILLIS)));
+            begin(group, () -> transfer(group, null));
         }
     }
 
-    /// Begins to hand a group over to the first of `candidates` that is up to date, if this node leads it.
+    /// Begins to hand a group over to the first of `candidates` that is up to date and well, if this node leads it.
     public void handOver(int group, List<Integer> candidates) {
         Running one = running.get(group);
-        if (one == null || !one.proposer.isLeader() || !isIdle(group)) {
+        if (one == null || !one.proposer().isLeader() || !isIdle(group)) {
             return;
         }
-        long last = one.division.getRaftLog().getNextIndex();
+        long last = one.division().getRaftLog().getNextIndex();
         Map<Integer, RaftPeerId> upToDate = new HashMap<>();
-        one.division.getInfo().getRoleInfoProto().getLeaderInfo().getFollowerInfoList().forEach(follower -> {
+        one.division().getInfo().getRoleInfoProto().getLeaderInfo().getFollowerInfoList().forEach(follower -> {
             RaftPeerId id = RaftPeerId.valueOf(follower.getId().getId());
-            boolean hasAll = one.division.getCommitInfos().stream()
+            boolean hasAll = one.division().getCommitInfos().stream()
                     .anyMatch(commit -> commit.getServer().getId().equals(id.toByteString())
                             && last - commit.getCommitIndex() < HANDOVER_LAG_MAX);
-            if (hasAll && follower.getLastRpcElapsedTimeMs() < ADMIN_TIMEOUT_MILLIS / 4) {
+            if (hasAll && follower.getLastRpcElapsedTimeMs() < node.timeouts().handOver().toMillis() / 4) {
                 upToDate.put(Names.node(id), id);
             }
         });
-        candidates.stream().map(upToDate::get).filter(Objects::nonNull).findFirst()
-                .ifPresent(next -> begin(group, () -> server.transferLeadership(new TransferLeadershipRequest(client, server.getId(),
-                        Names.group(group), calls.incrementAndGet(), next, ADMIN_TIMEOUT_MILLIS))));
+        List<Integer> near = candidates.stream().filter(upToDate::containsKey).toList();
+        long committed = one.division().getRaftLog().getLastCommittedIndex();
+        if (!near.isEmpty()) {
+            begin(group, () -> {
+                int next = Successors.choose(peers, group, near, committed, node.timeouts().election())
+                        .orElseThrow(() -> new IOException("none of the nodes " + near + " is ready to lead"));
+                return transfer(group, upToDate.get(next));
+            });
+        }
+    }
+
+    /// @param next `null` to step down
+    private RaftClientReply transfer(int group, @Nullable RaftPeerId next) throws IOException {
+        return server.transferLeadership(new TransferLeadershipRequest(client, server.getId(), Names.group(group), calls.incrementAndGet(),
+                next, node.timeouts().handOver().toMillis()));
     }
 
     private void begin(int group, Callable<RaftClientReply> chore) {
@@ -293,15 +323,8 @@ public final class Groups implements AutoCloseable {
 
     /// Lets time pass in the groups that this node leads, and takes the snapshots that are due in all.
     public void tick() {
-        running.forEach((group, one) -> {
-            if (one.proposer.isLeader()) {
-                one.proposer.tick();
-            }
-            if (one.proposer.replica().snapshotIfDue()) {
-                Future<?> _ = server.snapshotManagementAsync(SnapshotManagementRequest.newCreate(client, server.getId(), Names.group(group),
-                        calls.incrementAndGet(), ADMIN_TIMEOUT_MILLIS, 1));
-            }
-        });
+        running.values().forEach(Running::tick);
+        Settings.hurry(server.getProperties(), node.timeouts(), node.clock().getAsLong() - startedNanos < HURRY.toNanos());
     }
 
     /// Hands all groups over that this node leads, and waits a moment for that.
@@ -309,7 +332,7 @@ public final class Groups implements AutoCloseable {
         running.keySet().forEach(group -> handOver(group, candidates));
         for (Future<?> chore : chores.values()) {
             try {
-                Uninterruptibles.getUninterruptibly(chore, Duration.ofMillis(ADMIN_TIMEOUT_MILLIS));
+                Uninterruptibles.getUninterruptibly(chore, RESIGN_TIMEOUT);
             } catch (ExecutionException | TimeoutException e) {
                 LOG.log(Level.DEBUG, "a group elects its next leader by itself", e);
             }
@@ -318,10 +341,7 @@ public final class Groups implements AutoCloseable {
 
     @Override
     public void close() {
-        running.values().forEach(one -> {
-            one.proposer.close();
-            one.proposer.replica().stop();
-        });
+        running.values().forEach(Running::stop);
         node.tables().close();
         node.objects().close();
         try {

@@ -98,10 +98,10 @@ public final class Proposer {
     /// Grants the right to read this node's copy of a structure for a while.
     public CompletableFuture<Response> authorise(int slot, Spec spec) {
         Gate.Authority known = gate.authority();
-        if (known != null && known.untilNanos() - node.clock().getAsLong() > Gate.AUTHORITY_NANOS / 2 && replica.find(slot) != null) {
+        if (known != null && known.isMostlyLeft(node.clock().getAsLong()) && replica.find(slot) != null) {
             return CompletableFuture.completedFuture(authority(slot, known));
         }
-        CompletableFuture<Response> renewed = enqueue(slot, spec, new Entry.Authorise(), 0);
+        CompletableFuture<Response> renewed = enqueue(slot, spec, new Entry.Authorise(node.authorityMillis().getAsInt()), 0);
         return renewed.thenCompose(response -> {
             if (!(response.answer() instanceof Answer.Value)) {
                 return renewed;
@@ -246,8 +246,8 @@ public final class Proposer {
         try {
             List<Answer> answers = server.submitClientRequest(request).getMessage() instanceof Replica.Applied applied ? applied.take()
                     : List.of();
-            if (!answers.isEmpty() && entry.authorises()) {
-                gate.grant(term, proposedNanos);
+            if (!answers.isEmpty() && entry.authorityMillis() > 0) {
+                gate.grant(term, proposedNanos, entry.authorityMillis());
             }
             return answers;
         } catch (IOException e) {

@@ -1,6 +1,7 @@
 package io.leasehold.replication.raft;
 
-import com.google.common.util.concurrent.Uninterruptibles;
+import io.leasehold.replication.disk.GroupFiles;
+import io.leasehold.replication.disk.Watermark;
 import io.leasehold.replication.state.Catalogue;
 import io.leasehold.replication.state.Contents;
 import io.leasehold.replication.state.Entry;
@@ -9,9 +10,7 @@ import io.leasehold.replication.state.Machine;
 import io.leasehold.replication.state.Structures;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
 import io.leasehold.structures.internal.replicated.protocol.Place;
-import io.leasehold.structures.internal.replicated.protocol.Request;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -21,12 +20,12 @@ import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.LongConsumer;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.RaftServer;
@@ -41,23 +40,22 @@ import org.jspecify.annotations.Nullable;
 
 /// This node's replica of one group, as Ratis drives it. Thread-safe.
 public final class Replica extends BaseStateMachine {
-    /// Less than the leader waits for a response.
-    private static final Duration LOAD_WAIT = Duration.ofSeconds(30);
-
     private final int group;
     private final Surroundings node;
-    private final Snapshots snapshots;
+    private final Path root;
     /// Held while the machine changes.
     private final ReentrantLock lock = new ReentrantLock();
-    private final Object appending = new Object();
     private final Set<Watch> watches = ConcurrentHashMap.newKeySet();
     /// `null` while a snapshot loads, and after the end.
     private volatile @Nullable Machine machine;
     /// When this replica last applied an authority, or something that may hide one.
     private volatile OptionalLong authorisedNanos = OptionalLong.empty();
-    /// Completes when the snapshot that came last has been loaded.
-    private volatile CompletableFuture<Void> loaded = CompletableFuture.completedFuture(null);
+    /// `null` until Ratis has opened the directory.
+    private volatile @Nullable Storage storage;
     private volatile boolean isStopped;
+
+    private record Storage(Promises promises, Snapshots snapshots) {
+    }
 
     private record Watch(int slot, boolean forRoom, CompletableFuture<Boolean> ready) {
     }
@@ -75,10 +73,11 @@ public final class Replica extends BaseStateMachine {
         }
     }
 
-    Replica(int group, Path directory, Surroundings node) {
+    /// @param root of the data directory
+    Replica(int group, Path root, Surroundings node) {
         this.group = group;
         this.node = node;
-        snapshots = new Snapshots(directory);
+        this.root = root;
     }
 
     /// The contents of the group; `null` while it has none.
@@ -101,33 +100,53 @@ public final class Replica extends BaseStateMachine {
         return authorisedNanos;
     }
 
-    @Override
-    public void initialize(RaftServer server, RaftGroupId id, RaftStorage storage) throws IOException {
-        super.initialize(server, id, storage);
-        snapshots.storage().init(storage);
-        load();
+    /// The longest that such an authority lasts.
+    int authorityMillis() {
+        Machine now = machine;
+        return now == null ? Integer.MAX_VALUE : now.authorityMillis();
+    }
+
+    Promises promises() {
+        return Objects.requireNonNull(storage).promises;
+    }
+
+    Snapshots snapshots() {
+        return Objects.requireNonNull(storage).snapshots;
     }
 
     @Override
+    public void initialize(RaftServer server, RaftGroupId id, RaftStorage files) throws IOException {
+        super.initialize(server, id, files);
+        Promises promises = new Promises(Watermark.open(root, group), files.getMetadataFile(), this::fail);
+        storage = new Storage(promises, new Snapshots(GroupFiles.of(root, group), promises));
+        try {
+            load();
+        } catch (IOException | RuntimeException | Error e) {
+            promises.watermark().close();
+            throw e;
+        }
+    }
+
+    @Override
+    public DataApi data() {
+        return promises();
+    }
+
+    /// Ratis asks for it before [#initialize] too, for nothing but its directories.
+    @Override
     public StateMachineStorage getStateMachineStorage() {
-        return snapshots.storage();
+        Storage opened = storage;
+        return opened == null ? super.getStateMachineStorage() : opened.snapshots;
     }
 
     @Override
     public LifeCycle.State getLifeCycleState() {
-        return loaded.isDone() ? LifeCycle.State.RUNNING : LifeCycle.State.PAUSED;
+        return snapshots().isInstalling() ? LifeCycle.State.PAUSED : LifeCycle.State.RUNNING;
     }
 
-    /// Ratis is about to put a snapshot from the leader in place.
     @Override
     public void pause() {
-        loaded = new CompletableFuture<>();
-        try {
-            snapshots.syncReceived();
-        } catch (IOException e) {
-            fail(e);
-            throw new UncheckedIOException(e);
-        }
+        snapshots().beginInstall();
     }
 
     @Override
@@ -138,31 +157,7 @@ public final class Replica extends BaseStateMachine {
             fail(e);
             throw e;
         } finally {
-            loaded.complete(null);
-        }
-    }
-
-    /// Has Ratis handle a message from another replica.
-    CompletableFuture<byte[]> receive(RaftServer server, Request.Raft call) throws IOException {
-        if (call.method() == Transport.APPEND) {
-            // An old and a new leader may send at once, and Ratis lets only one thread append.
-            synchronized (appending) {
-                return Transport.receive(server, call);
-            }
-        }
-        return call.method() == Transport.SNAPSHOT ? receiveSnapshot(server, call) : Transport.receive(server, call);
-    }
-
-    /// A piece waits until the last snapshot has been loaded. Ratis would otherwise move that one's file away under the loader, and then
-    /// overlook the new one.
-    private CompletableFuture<byte[]> receiveSnapshot(RaftServer server, Request.Raft call) throws IOException {
-        synchronized (snapshots) {
-            try {
-                Uninterruptibles.getUninterruptibly(loaded, LOAD_WAIT);
-            } catch (ExecutionException | TimeoutException e) {
-                throw new IOException("group " + group + " is still loading a snapshot", e);
-            }
-            return Transport.receive(server, call);
+            snapshots().endInstall();
         }
     }
 
@@ -172,7 +167,7 @@ public final class Replica extends BaseStateMachine {
             discard();
             Machine fresh = new Machine(group == Place.CATALOGUE.group() ? new Catalogue()
                     : new Structures(node.tables(), node.objects()));
-            TermIndex position = snapshots.load(fresh);
+            TermIndex position = snapshots().load(fresh);
             if (position != null) {
                 setLastAppliedTermIndex(position);
                 authorisedNanos = OptionalLong.of(node.clock().getAsLong());
@@ -199,6 +194,7 @@ public final class Replica extends BaseStateMachine {
         try {
             Machine now = machine;
             if (now != null && !isStopped) {
+                promises().beforeApply(TermIndex.valueOf(logged));
                 answers = apply(now, logged);
             }
         } catch (RuntimeException | Error e) {
@@ -218,11 +214,11 @@ public final class Replica extends BaseStateMachine {
         // A leader that is deposed and elected again may append what it prepared before it had to wait for the leader in between.
         if (entry.term() == logged.getTerm()) {
             answers = now.apply(entry, logged.getIndex());
-            if (entry.authorises()) {
+            if (entry.authorityMillis() > 0) {
                 authorisedNanos = OptionalLong.of(node.clock().getAsLong());
             }
         }
-        snapshots.noteEntry(bytes.size());
+        snapshots().noteEntry(bytes.size());
         updateLastAppliedTermIndex(logged.getTerm(), logged.getIndex());
         return answers;
     }
@@ -230,8 +226,14 @@ public final class Replica extends BaseStateMachine {
     @Override
     public void notifyTermIndexUpdated(long term, long index) {
         if (!isStopped) {
+            promises().beforeApply(TermIndex.valueOf(term, index));
             super.notifyTermIndexUpdated(term, index);
         }
+    }
+
+    @Override
+    public void notifyConfigurationChanged(long term, long index, RaftConfigurationProto members) {
+        promises().keepMembers(index);
     }
 
     /// Completes with true when a caller that is blocked on the queue in `slot` should try again, and with false after `timeout`.
@@ -251,27 +253,20 @@ public final class Replica extends BaseStateMachine {
         }
     }
 
-    /// Starts to write a snapshot in the background if the log has grown enough.
+    /// Starts to write a snapshot in the background if one is due.
     ///
-    /// @return whether one is written, and waits for [#takeSnapshot]
-    boolean snapshotIfDue() {
-        if (snapshots.isDue() && lock.tryLock()) {
+    /// @param purge deletes the log up to an index
+    void snapshotIfDue(LongConsumer purge) {
+        if (snapshots().isDue() && lock.tryLock()) {
             try {
                 Machine now = machine;
                 if (now != null && !isStopped) {
-                    snapshots.start(now.capture(), getLastAppliedTermIndex());
+                    snapshots().start(now.capture(), getLastAppliedTermIndex(), purge);
                 }
             } finally {
                 lock.unlock();
             }
         }
-        return snapshots.isWritten();
-    }
-
-    /// Ratis calls this between two entries, so it only puts the snapshot in place that was written beside them.
-    @Override
-    public long takeSnapshot() throws IOException {
-        return snapshots.publish();
     }
 
     @Override
@@ -286,15 +281,19 @@ public final class Replica extends BaseStateMachine {
         }
     }
 
+    boolean isStopped() {
+        return isStopped;
+    }
+
     /// Applies nothing more.
     void stop() {
         isStopped = true;
     }
 
     @Override
-    public void close() {
+    public void close() throws IOException {
         stop();
-        snapshots.close();
+        snapshots().close();
         lock.lock();
         try {
             discard();
@@ -302,6 +301,7 @@ public final class Replica extends BaseStateMachine {
             // The node is closing, and frees its memory as a whole.
         } finally {
             lock.unlock();
+            promises().watermark().close();
         }
     }
 }

@@ -4,72 +4,181 @@ import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.replication.disk.DataDirectory;
 import io.leasehold.replication.disk.GroupFiles;
 import io.leasehold.replication.disk.SnapshotFile;
+import io.leasehold.replication.disk.StoredSnapshot;
 import io.leasehold.replication.state.Image;
 import io.leasehold.replication.state.Machine;
-import java.io.File;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
+import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongConsumer;
 import org.apache.ratis.io.MD5Hash;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto.SnapshotChunkProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
 import org.apache.ratis.server.protocol.TermIndex;
-import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.storage.FileInfo;
-import org.apache.ratis.statemachine.impl.SimpleStateMachineStorage;
+import org.apache.ratis.server.storage.RaftStorage;
+import org.apache.ratis.statemachine.SnapshotRetentionPolicy;
+import org.apache.ratis.statemachine.StateMachineStorage;
 import org.apache.ratis.statemachine.impl.SingleFileSnapshotInfo;
 import org.apache.ratis.util.FileUtils;
-import org.apache.ratis.util.MD5FileUtil;
+import org.apache.ratis.util.function.CheckedSupplier;
 import org.jspecify.annotations.Nullable;
 
-/// The snapshots of one replica, which a thread of their own writes while entries are applied. Thread-safe.
+/// The snapshot of one replica: it comes from the leader, or a thread of its own writes it while entries are applied. Thread-safe.
 ///
 /// One is due when the log since the last is as long as that was. Disk use and the time of a restart are thus linear in the data.
-final class Snapshots {
+final class Snapshots implements StateMachineStorage {
     private static final System.Logger LOG = System.getLogger(Snapshots.class.getName());
     private static final long LOG_BYTES_MIN = 2L * Settings.SEGMENT_BYTES;
     /// Replaying an entry takes about as long as loading so many bytes more.
     private static final int ENTRY_BYTES = 256;
+    /// Less than the leader waits for a response.
+    private static final Duration LOAD_WAIT = Duration.ofSeconds(30);
 
     private final Path directory;
     private final Path draft;
-    private final SimpleStateMachineStorage storage = new SimpleStateMachineStorage();
+    private final Promises promises;
     private final AtomicLong logBytes = new AtomicLong();
-    private volatile long snapshotBytes;
+    private volatile @Nullable SingleFileSnapshotInfo latest;
+    /// The latest, if that was found damaged.
+    private volatile @Nullable SingleFileSnapshotInfo damaged;
+    private volatile boolean isWanted;
+    /// Completes when the snapshot that came last has been loaded.
+    private volatile CompletableFuture<Void> loaded = CompletableFuture.completedFuture(null);
+    private volatile boolean hasPieces;
     private volatile @Nullable Thread writer;
-    private volatile @Nullable Written written;
     private volatile boolean isClosed;
 
-    private record Written(TermIndex position, MD5Hash digest) {
-    }
-
     /// @param directory of the group
-    Snapshots(Path directory) {
+    Snapshots(Path directory, Promises promises) {
         this.directory = directory;
+        this.promises = promises;
         draft = directory.resolve(SnapshotFile.DRAFT);
     }
 
-    SimpleStateMachineStorage storage() {
-        return storage;
+    @Override
+    public @Nullable SingleFileSnapshotInfo getLatestSnapshot() {
+        return latest;
     }
 
     /// Loads the latest snapshot, and returns its position; `null` if there is none.
     @Nullable TermIndex load(Machine machine) throws IOException {
-        SingleFileSnapshotInfo latest = storage.loadLatestSnapshot();
-        if (latest == null) {
+        List<StoredSnapshot> stored = StoredSnapshot.list(GroupFiles.snapshots(directory));
+        if (stored.isEmpty()) {
             return null;
         }
-        Path file = latest.getFile().getPath();
-        SnapshotFile.read(file, machine::load);
-        snapshotBytes = Files.size(file);
+        latest = describe(stored.getFirst(), stored.getFirst().storedDigest());
+        SnapshotFile.read(stored.getFirst().file(), machine::load);
         logBytes.set(0);
-        return latest.getTermIndex();
+        return stored.getFirst().position();
     }
 
-    void syncReceived() throws IOException {
-        GroupFiles.syncReceived(directory);
+    private static SingleFileSnapshotInfo describe(StoredSnapshot snapshot, MD5Hash digest) {
+        return new SingleFileSnapshotInfo(new FileInfo(snapshot.file(), digest), snapshot.position());
+    }
+
+    /// Has `ratis` take a piece of the leader's snapshot. It first waits until the last one has been loaded, since Ratis would otherwise
+    /// move that one's file away under the loader, and then overlook the new one.
+    synchronized InstallSnapshotReplyProto receive(SnapshotChunkProto piece, CheckedSupplier<InstallSnapshotReplyProto, IOException> ratis)
+            throws IOException {
+        try {
+            Uninterruptibles.getUninterruptibly(loaded, LOAD_WAIT);
+        } catch (ExecutionException | TimeoutException e) {
+            throw new IOException("the last snapshot is still loading", e);
+        }
+        if (piece.getRequestIndex() == 0) {
+            discardPieces();
+        }
+        hasPieces = true;
+        InstallSnapshotReplyProto reply;
+        try {
+            reply = ratis.get();
+        } catch (IOException | RuntimeException e) {
+            // Once the snapshot is being put in place, the next start may need the pieces.
+            if (loaded.isDone()) {
+                discardPieces();
+            }
+            throw e;
+        }
+        if (piece.getDone() && reply.getResult() == InstallSnapshotResult.SUCCESS) {
+            promises.orStop(() -> {
+                DataDirectory.sync(directory);
+                promises.afterInstall(TermIndex.valueOf(piece.getTermIndex()));
+            });
+            discardPieces();
+        }
+        return reply;
+    }
+
+    /// Ratis keeps each attempt that has failed or was given up.
+    void discardPieces() {
+        if (hasPieces) {
+            synchronized (this) {
+                hasPieces = false;
+                promises.orStop(() -> GroupFiles.discardReceived(directory));
+            }
+        }
+    }
+
+    /// Ratis is about to put a snapshot from the leader in place, and to delete the log.
+    void beginInstall() {
+        loaded = new CompletableFuture<>();
+        promises.orStop(() -> {
+            GroupFiles.syncReceived(directory);
+            promises.watermark().sync();
+        });
+    }
+
+    void endInstall() {
+        loaded.complete(null);
+    }
+
+    boolean isInstalling() {
+        return !loaded.isDone();
+    }
+
+    /// Reads the latest snapshot. If it is damaged, another becomes due.
+    ///
+    /// @throws IOException with what is wrong
+    void verify() throws IOException {
+        SingleFileSnapshotInfo checked = latest;
+        try {
+            if (checked != null) {
+                MD5Hash _ = new StoredSnapshot(checked.getFile().getPath(), checked.getTermIndex()).verify();
+            }
+        } catch (IOException e) {
+            // Its replacement holds this monitor.
+            synchronized (this) {
+                if (isCurrent(checked) && !isInstalling()) {
+                    damaged = checked;
+                    isWanted = true;
+                    throw e;
+                }
+            }
+        }
+    }
+
+    @SuppressWarnings("ReferenceEquality") // A snapshot that is written anew may have the same position.
+    private boolean isCurrent(@Nullable SingleFileSnapshotInfo snapshot) {
+        return snapshot != null && snapshot == latest;
+    }
+
+    boolean isDamaged() {
+        return isCurrent(damaged);
+    }
+
+    /// Makes one due, so that it replaces the log.
+    void want() {
+        isWanted = true;
     }
 
     void noteEntry(int bytes) {
@@ -78,58 +187,67 @@ final class Snapshots {
 
     boolean isDue() {
         Thread last = writer;
-        return (last == null || !last.isAlive()) && written == null && logBytes.get() >= Math.max(LOG_BYTES_MIN, snapshotBytes);
+        SingleFileSnapshotInfo known = latest;
+        return (last == null || !last.isAlive())
+                && (isWanted || logBytes.get() >= Math.max(LOG_BYTES_MIN, known == null ? 0 : known.getFile().getFileSize()));
     }
 
-    boolean isWritten() {
-        return written != null;
-    }
-
-    void start(Image image, TermIndex position) {
+    /// Writes a snapshot in the background.
+    ///
+    /// @param purge deletes the log up to an index
+    void start(Image image, TermIndex position, LongConsumer purge) {
         long coveredBytes = logBytes.getAndSet(0);
+        boolean wasWanted = isWanted;
+        isWanted = false;
         writer = Thread.ofPlatform().daemon().name("leasehold-snapshot").start(() -> {
             try {
-                SnapshotFile.write(draft, records -> image.writeTo(record -> {
-                    if (isClosed) {
-                        throw new CancellationException("the replica is closing");
-                    }
-                    records.accept(record);
-                }));
-                written = new Written(position, MD5FileUtil.computeMd5ForFile(draft.toFile()));
+                write(image);
+                if (publish(position, StoredSnapshot.digestOf(draft))) {
+                    purge.accept(position.getIndex());
+                }
             } catch (CancellationException _) {
                 logBytes.addAndGet(coveredBytes);
+                if (wasWanted) {
+                    want();
+                }
             } catch (IOException | RuntimeException | Error e) {
                 LOG.log(Level.WARNING, "could not write {0}, so the log goes on growing: {1}", draft, e);
             } finally {
-                image.release();
-                if (written == null) {
-                    FileUtils.deletePathQuietly(draft);
-                }
+                FileUtils.deletePathQuietly(draft);
             }
         });
     }
 
-    /// Puts the written snapshot in place, and returns its index; -1 if there is none, or a newer one has come from the leader.
-    long publish() throws IOException {
-        Written ready = written;
+    private void write(Image image) throws IOException {
         try {
-            SingleFileSnapshotInfo latest = storage.getLatestSnapshot();
-            if (ready == null || (latest != null && latest.getIndex() >= ready.position.getIndex())) {
-                return RaftLog.INVALID_LOG_INDEX;
-            }
-            File file = storage.getSnapshotFile(ready.position.getTerm(), ready.position.getIndex());
-            MD5FileUtil.saveMD5File(file, ready.digest);
-            Files.move(draft, file.toPath(), StandardCopyOption.ATOMIC_MOVE);
-            DataDirectory.sync(file.getParentFile().toPath());
-            snapshotBytes = file.length();
-            storage.updateLatestSnapshot(new SingleFileSnapshotInfo(new FileInfo(file.toPath(), ready.digest), ready.position));
-            return ready.position.getIndex();
+            SnapshotFile.write(draft, records -> image.writeTo(record -> {
+                if (isClosed) {
+                    throw new CancellationException("the replica is closing");
+                }
+                records.accept(record);
+            }));
         } finally {
-            if (ready != null) {
-                Files.deleteIfExists(draft);
-                written = null;
-            }
+            image.release();
         }
+    }
+
+    /// Puts the draft in place, unless one that is as good is there or has come from the leader.
+    private synchronized boolean publish(TermIndex position, MD5Hash digest) throws IOException {
+        SingleFileSnapshotInfo known = latest;
+        long leastIndex = known == null ? 0 : known.getIndex() + (isDamaged() ? 0 : 1);
+        if (isInstalling() || position.getIndex() < leastIndex) {
+            return false;
+        }
+        StoredSnapshot snapshot = StoredSnapshot.of(directory, position);
+        if (!Files.exists(GroupFiles.snapshots(directory))) {
+            Files.createDirectory(GroupFiles.snapshots(directory));
+            DataDirectory.sync(directory);
+        }
+        snapshot.take(draft, digest);
+        promises.orStop(() -> promises.watermark().keepSnapshot(position.getIndex()));
+        latest = describe(snapshot, digest);
+        snapshot.deleteOthers();
+        return true;
     }
 
     /// Waits until no thread writes to the directory.
@@ -139,5 +257,17 @@ final class Snapshots {
         if (last != null) {
             Uninterruptibles.joinUninterruptibly(last);
         }
+    }
+
+    @Override
+    public void init(RaftStorage storage) {
+    }
+
+    @Override
+    public void format() {
+    }
+
+    @Override
+    public void cleanupOldSnapshots(SnapshotRetentionPolicy policy) {
     }
 }

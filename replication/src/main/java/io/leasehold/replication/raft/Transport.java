@@ -2,18 +2,20 @@ package io.leasehold.replication.raft;
 
 import io.leasehold.structures.internal.replicated.Peers;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
-import io.leasehold.structures.internal.replicated.protocol.Decoder;
 import io.leasehold.structures.internal.replicated.protocol.Request;
 import java.io.IOException;
+import java.io.Serial;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Collection;
-import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.IntFunction;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
@@ -29,19 +31,18 @@ import org.apache.ratis.server.ServerFactory;
 import org.apache.ratis.thirdparty.com.google.protobuf.MessageLite;
 import org.jspecify.annotations.Nullable;
 
-/// Carries the messages of Ratis as calls, which are the fabric's SEND and RECV. Thread-safe.
+/// Sends the messages of Ratis as calls, which are the fabric's SEND and RECV. [Inbox] is the other end. Thread-safe.
 public final class Transport implements RaftServerRpc {
-    private static final int VOTE = 1;
+    static final int VOTE = 1;
     static final int APPEND = 2;
     static final int SNAPSHOT = 3;
-    private static final int ELECT = 4;
-    /// An election waits for the slowest voter if the others disagree.
-    private static final Duration VOTE_TIMEOUT = Duration.ofMillis(500);
-    private static final Duration APPEND_TIMEOUT = Duration.ofSeconds(5);
+    static final int ELECT = 4;
     /// The last piece of a snapshot waits for the sync of all.
     private static final Duration SNAPSHOT_TIMEOUT = Duration.ofSeconds(60);
 
     private final Peers peers;
+    private final IntFunction<@Nullable Running> replicas;
+    private final Surroundings node;
 
     /// What Ratis instantiates by its name.
     public static final class Type implements RpcType {
@@ -71,8 +72,21 @@ public final class Transport implements RaftServerRpc {
         }
     }
 
-    Transport(Peers peers) {
+    /// A message has not had a response. Ratis sends it again.
+    static final class Undelivered extends IOException {
+        @Serial
+        private static final long serialVersionUID = 1;
+
+        Undelivered(@Nullable String message, @Nullable Throwable cause) {
+            super(message, cause);
+        }
+    }
+
+    /// @param replicas gives those that run, by their groups
+    Transport(Peers peers, IntFunction<@Nullable Running> replicas, Surroundings node) {
         this.peers = peers;
+        this.replicas = replicas;
+        this.node = node;
     }
 
     Parameters asParameters() {
@@ -81,72 +95,94 @@ public final class Transport implements RaftServerRpc {
         return parameters;
     }
 
-    /// Has `server` handle a message that has come.
-    static CompletableFuture<byte[]> receive(RaftServer server, Request.Raft call) throws IOException {
-        CompletableFuture<? extends MessageLite> reply = switch (call.method()) {
-            case VOTE -> {
-                RequestVoteRequestProto request = RequestVoteRequestProto.parseFrom(call.message());
-                yield CompletableFuture.completedFuture(addressee(server, request.getServerRequest()).requestVote(request));
-            }
-            case APPEND -> {
-                AppendEntriesRequestProto request = AppendEntriesRequestProto.parseFrom(call.message());
-                yield addressee(server, request.getServerRequest()).appendEntriesAsync(request);
-            }
-            case SNAPSHOT -> {
-                InstallSnapshotRequestProto request = InstallSnapshotRequestProto.parseFrom(call.message());
-                yield CompletableFuture.completedFuture(addressee(server, request.getServerRequest()).installSnapshot(request));
-            }
-            case ELECT -> {
-                StartLeaderElectionRequestProto request = StartLeaderElectionRequestProto.parseFrom(call.message());
-                yield CompletableFuture.completedFuture(addressee(server, request.getServerRequest()).startLeaderElection(request));
-            }
-            default -> throw Decoder.unknown("Raft method", call.method());
-        };
-        return reply.thenApply(MessageLite::toByteArray);
+    private static int groupOf(RaftRpcRequestProto header) {
+        return Names.group(RaftGroupId.valueOf(header.getRaftGroupId().getId()));
     }
 
-    /// A node must not answer for an earlier one of its number.
-    private static RaftServer addressee(RaftServer server, RaftRpcRequestProto header) throws IOException {
-        if (!header.getReplyId().equals(server.getId().toByteString())) {
-            throw new IOException("this is " + server.getId() + ", not " + header.getReplyId().toStringUtf8());
+    private static int addresseeOf(RaftRpcRequestProto header) {
+        return Names.node(RaftPeerId.valueOf(header.getReplyId()));
+    }
+
+    /// Only leaders and candidates send. One that cannot work falls silent, so that the others elect another, and Ratis has it step down.
+    /// That needs nothing of this node: a hand-over would wait for locks that a hung sync may hold.
+    private Running sender(RaftRpcRequestProto header) throws Undelivered {
+        Running sender = replicas.apply(groupOf(header));
+        if (sender == null || !node.condition().get().mayLead(groupOf(header))) {
+            throw new Undelivered("this node cannot lead group " + groupOf(header) + " now", null);
         }
-        return server;
+        return sender;
     }
 
-    /// Every failure is a plain [IOException], after which Ratis tries again.
-    private byte[] send(int method, RaftRpcRequestProto header, MessageLite message, Duration timeout) throws IOException {
-        int group = Names.group(RaftGroupId.valueOf(header.getRaftGroupId().getId()));
-        byte[] request = new Request(peers.cluster(), group, new Request.Raft(method, message.toByteArray())).encode();
+    /// @param term must be durable here first; 0 for a candidate, whose own vote counts only once it leads
+    private byte[] send(int method, RaftRpcRequestProto header, long term, MessageLite message, Duration timeout) throws Undelivered {
+        Promises promises = sender(header).replica().promises();
+        byte[] request = new Request(peers.cluster(), groupOf(header), new Request.Raft(method, message.toByteArray())).encode();
         Answer answer;
         try {
-            answer = peers.call(Names.node(RaftPeerId.valueOf(header.getReplyId())), request, timeout).answer();
+            if (term > 0) {
+                promises.keepTerm(term);
+            }
+            answer = peers.call(addresseeOf(header), request, timeout).answer();
         } catch (RuntimeException e) {
-            throw new IOException(e.getMessage(), e);
+            throw new Undelivered(e.getMessage(), e);
         }
         if (answer instanceof Answer.Data(byte[] reply)) {
             return reply;
         }
-        throw new IOException(header.getReplyId().toStringUtf8() + " answered " + answer);
+        throw new Undelivered(header.getReplyId().toStringUtf8() + " answered " + answer, null);
     }
 
+    /// An election waits for the slowest voter if the others disagree, and only a real vote needs syncs.
     @Override
     public RequestVoteReplyProto requestVote(RequestVoteRequestProto request) throws IOException {
-        return RequestVoteReplyProto.parseFrom(send(VOTE, request.getServerRequest(), request, VOTE_TIMEOUT));
+        Duration timeout = request.getPreVote() ? node.timeouts().election() : node.timeouts().electionMax();
+        return RequestVoteReplyProto.parseFrom(send(VOTE, request.getServerRequest(), 0, request, timeout));
     }
 
     @Override
     public AppendEntriesReplyProto appendEntries(AppendEntriesRequestProto request) throws IOException {
-        return AppendEntriesReplyProto.parseFrom(send(APPEND, request.getServerRequest(), request, APPEND_TIMEOUT));
+        return AppendEntriesReplyProto.parseFrom(
+                send(APPEND, request.getServerRequest(), request.getLeaderTerm(), request, node.timeouts().append()));
     }
 
     @Override
     public InstallSnapshotReplyProto installSnapshot(InstallSnapshotRequestProto request) throws IOException {
-        return InstallSnapshotReplyProto.parseFrom(send(SNAPSHOT, request.getServerRequest(), request, SNAPSHOT_TIMEOUT));
+        RaftRpcRequestProto header = request.getServerRequest();
+        int follower = addresseeOf(header);
+        Transfers transfers;
+        try {
+            transfers = sender(header).transfers();
+        } catch (Undelivered e) {
+            Transfers.pause(node.timeouts().election());
+            throw e;
+        }
+        boolean isFirst = request.getSnapshotChunk().getRequestIndex() == 0;
+        if (isFirst && peers.describe(follower, node.timeouts().election()).isEmpty()) {
+            transfers.missed(follower);
+            throw new Undelivered("node " + follower + " does not respond", null);
+        }
+        try {
+            if (isFirst) {
+                transfers.begin();
+            }
+            InstallSnapshotReplyProto reply = InstallSnapshotReplyProto.parseFrom(
+                    send(SNAPSHOT, header, request.getLeaderTerm(), request, SNAPSHOT_TIMEOUT.plus(node.timeouts().append())));
+            if (!reply.getServerReply().getSuccess() && reply.getResult() != InstallSnapshotResult.NOT_LEADER) {
+                throw new IOException("it answered " + reply.getResult());
+            }
+            if (request.getSnapshotChunk().getDone()) {
+                transfers.succeeded(follower);
+            }
+            return reply;
+        } catch (IOException e) {
+            transfers.failed(follower, e);
+            throw new Undelivered(e.getMessage(), e);
+        }
     }
 
     @Override
     public StartLeaderElectionReplyProto startLeaderElection(StartLeaderElectionRequestProto request) throws IOException {
-        return StartLeaderElectionReplyProto.parseFrom(send(ELECT, request.getServerRequest(), request, VOTE_TIMEOUT));
+        return StartLeaderElectionReplyProto.parseFrom(send(ELECT, request.getServerRequest(), 0, request, node.timeouts().electionMax()));
     }
 
     @Override
@@ -164,8 +200,12 @@ public final class Transport implements RaftServerRpc {
     public void addRaftPeers(Collection<RaftPeer> added) {
     }
 
+    /// Any failure but ours means that Ratis could not read a snapshot, which it would try again at once. The next scrub mends that.
     @Override
     public void handleException(RaftPeerId peer, Exception failure, boolean reconnect) {
+        if (!(failure instanceof Undelivered)) {
+            LockSupport.parkNanos(node.timeouts().election().toNanos());
+        }
     }
 
     @Override

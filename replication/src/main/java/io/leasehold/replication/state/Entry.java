@@ -22,7 +22,9 @@ public record Entry(long term, long timeMicros, long roomBytes, List<Item> items
     }
 
     /// Keeps later leaders from acknowledging anything for the length of an authority.
-    public record Authorise() implements Item {
+    public record Authorise(int millis) implements Item {
+        /// The only length that a node of 0.2.0 knows.
+        public static final int USUAL_MILLIS = 700;
     }
 
     /// Creates the structure in a slot, unless it exists or was dropped.
@@ -42,9 +44,10 @@ public record Entry(long term, long timeMicros, long roomBytes, List<Item> items
         int code = in.u8();
         return switch (code) {
             case 1 -> new Run(Command.decode(in));
-            case 2 -> new Authorise();
+            case 2 -> new Authorise(Authorise.USUAL_MILLIS);
             case 3 -> new Attach(in.i32(), Spec.decode(in), in.i32());
             case 4 -> new Piece(in.bool(), in.bool(), in.bytes());
+            case 5 -> new Authorise(in.i32());
             default -> throw Decoder.unknown("log item", code);
         };
     }
@@ -53,7 +56,8 @@ public record Entry(long term, long timeMicros, long roomBytes, List<Item> items
         return new Encoder().i64(term).i64(timeMicros).i64(roomBytes).list(items, (out, item) -> {
             switch (item) {
                 case Run run -> run.command.encode(out.u8(1));
-                case Authorise _ -> out.u8(2);
+                case Authorise(int millis) when millis == Authorise.USUAL_MILLIS -> out.u8(2);
+                case Authorise(int millis) -> out.u8(5).i32(millis);
                 case Attach attach -> {
                     attach.spec.encode(out.u8(3).i32(attach.slot));
                     out.i32(attach.seed);
@@ -63,7 +67,12 @@ public record Entry(long term, long timeMicros, long roomBytes, List<Item> items
         }).toBytes();
     }
 
-    public boolean authorises() {
-        return items.contains(new Authorise());
+    /// The length of its longest authority; 0 if it has none.
+    public int authorityMillis() {
+        int longest = 0;
+        for (Item item : items) {
+            longest = item instanceof Authorise(int millis) ? Math.max(longest, millis) : longest;
+        }
+        return longest;
     }
 }

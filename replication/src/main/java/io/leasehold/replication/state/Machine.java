@@ -22,6 +22,9 @@ public final class Machine {
     /// The pieces of a long command so far. Its leader appends nothing between them, so any other entry abandons them.
     private final List<byte[]> pieces = new ArrayList<>();
     private volatile long timeMicros;
+    private volatile int authorityMillis;
+    /// The term of the last authority; 0 after a snapshot, which does not say.
+    private long authorityTerm;
 
     public Machine(Contents contents) {
         this.contents = contents;
@@ -36,10 +39,21 @@ public final class Machine {
         return timeMicros;
     }
 
+    /// The longest authority that may last. Members may be set to different lengths, but a leader grants none until those of earlier terms
+    /// are over.
+    public int authorityMillis() {
+        return authorityMillis;
+    }
+
     /// Returns an answer for each item.
     public List<Answer> apply(Entry entry, long index) {
         timeMicros = Math.max(timeMicros + 1, entry.timeMicros());
         Moment now = new Moment(index, timeMicros, entry.roomBytes());
+        int granted = entry.authorityMillis();
+        if (granted > 0) {
+            authorityMillis = authorityTerm == 0 || authorityTerm == entry.term() ? Math.max(authorityMillis, granted) : granted;
+            authorityTerm = entry.term();
+        }
         kept.forgetOld(now.timeMicros);
         contents.advance(now);
         if (entry.items().stream().noneMatch(item -> item instanceof Entry.Piece piece && !piece.isFirst())) {
@@ -100,15 +114,21 @@ public final class Machine {
 
     /// The state after the last entry. The caller must release it.
     public Image capture() {
-        byte[] header = new Encoder().i64(timeMicros).list(pieces, Encoder::bytes).toBytes();
-        return Image.concat(List.of(Image.of(List.of(header)), kept.capture(), contents.capture()));
+        Encoder header = new Encoder().i64(timeMicros).list(pieces, Encoder::bytes);
+        // A node of 0.2.0 must be able to load it as long as it can read the log.
+        if (authorityMillis != 0 && authorityMillis != Entry.Authorise.USUAL_MILLIS) {
+            header.i32(authorityMillis);
+        }
+        return Image.concat(List.of(Image.of(List.of(header.toBytes())), kept.capture(), contents.capture()));
     }
 
     /// Reads the records of an image into a machine that is new.
     public void load(Supplier<byte[]> records) {
         pieces.addAll(Decoder.read(records.get(), in -> {
             timeMicros = in.i64();
-            return in.list(Decoder::bytes);
+            List<byte[]> begun = in.list(Decoder::bytes);
+            authorityMillis = in.hasMore() ? in.i32() : Entry.Authorise.USUAL_MILLIS;
+            return begun;
         }));
         kept.load(records);
         contents.load(records);

@@ -2,6 +2,7 @@ package io.leasehold.replication.state;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.lease.AccessPolicy;
+import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.Session;
@@ -12,6 +13,7 @@ import java.time.Duration;
 import java.util.HexFormat;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -27,11 +29,14 @@ public final class Tables {
 
     private final Session session;
     private final RandomGenerator random;
+    private final LongConsumer onFull;
     private final AtomicLong storedBytes = new AtomicLong();
     private volatile boolean isClosed;
 
     /// @param session the only one that may write replicas
-    public Tables(Session session, RandomGenerator random) {
+    /// @param onFull is told what the replicas store when the node has no room for more, and throws if waiting is of no use
+    public Tables(Session session, RandomGenerator random, LongConsumer onFull) {
+        this.onFull = onFull;
         this.session = session;
         this.random = random;
     }
@@ -88,6 +93,9 @@ public final class Tables {
             } catch (NoSuchNameException e) {
                 throw e;
             } catch (LeaseException e) {
+                if (e instanceof CapacityException && attempt > 1) {
+                    onFull.accept(storedBytes());
+                }
                 if (attempt % ATTEMPTS_PER_WARNING == 2) {
                     LOG.log(Level.WARNING, "a replica waits until it can apply its log: {0}", e.getMessage());
                 }

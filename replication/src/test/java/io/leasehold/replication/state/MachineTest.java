@@ -37,7 +37,7 @@ final class MachineTest {
     private static final UUID LANE = new UUID(1, 2);
 
     private final Leasehold client = Leasehold.embedded();
-    private final Tables tables = new Tables(client.session(), new Random(RunSeed.value()));
+    private final Tables tables = new Tables(client.session(), new Random(RunSeed.value()), _ -> { });
     private final ObjectHost host = ObjectHost.load();
     private Machine machine = new Machine(new Structures(tables, host));
     private long index;

@@ -50,7 +50,7 @@ final class ObjectMachineTest {
 
     @AutoClose
     private static final Leasehold CLIENT = Leasehold.embedded();
-    private final Tables tables = new Tables(CLIENT.session(), new Random(RunSeed.value()));
+    private final Tables tables = new Tables(CLIENT.session(), new Random(RunSeed.value()), _ -> { });
     private Machine machine = machine(Duration.ofMinutes(1), LEDGER);
     private long roomBytes = 1 << 30;
     private long timeMicros = 1;

@@ -1,0 +1,87 @@
+package io.leasehold.replication;
+
+import io.leasehold.replication.disk.DataDirectory;
+import io.leasehold.replication.raft.Groups;
+import io.leasehold.replication.raft.Timeouts;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.apache.ratis.util.function.CheckedRunnable;
+import org.jspecify.annotations.Nullable;
+
+/// The threads that watch a node for its [Health]. Each probe may hang, so it has a thread of its own, and the one that judges waits for
+/// nothing. Thread-safe.
+final class Watchdog implements AutoCloseable {
+    private static final Duration ROUND = Duration.ofMillis(100);
+    /// An idle node syncs so often, to notice a disk that hangs.
+    private static final int ROUNDS_PER_PROBE = 10;
+    private static final int ELECTION_TIMEOUTS_PER_SCRUB = 20;
+    /// The pause after a scrub is also at least so many times as long as that took.
+    private static final int SCRUB_PAUSES = 200;
+
+    private final DataDirectory data;
+    private final Supplier<@Nullable Groups> groups;
+    private final Health health;
+    private final Timeouts timeouts;
+    private final LongSupplier clock;
+    private final Consumer<Throwable> onFailure;
+    private final CountDownLatch closed = new CountDownLatch(1);
+    private long syncRounds;
+
+    Watchdog(DataDirectory data, Supplier<@Nullable Groups> groups, Health health, Timeouts timeouts, LongSupplier clock,
+            Consumer<Throwable> onFailure) {
+        this.data = data;
+        this.groups = groups;
+        this.health = health;
+        this.timeouts = timeouts;
+        this.clock = clock;
+        this.onFailure = onFailure;
+    }
+
+    /// @param control asks the control thread, and returns whether that has responded
+    void start(BooleanSupplier control) {
+        repeat("watchdog", ROUND, 0, () -> health.judge(groups.get() instanceof Groups all ? all.vitals() : List.of()));
+        repeat("control-probe", ROUND.multipliedBy(ROUNDS_PER_PROBE), 0, () -> health.probeControlThread(control));
+        repeat("watermarks", ROUND, 0, this::syncWatermarks);
+        repeat("scrub", timeouts.election().multipliedBy(ELECTION_TIMEOUTS_PER_SCRUB), SCRUB_PAUSES, this::scrub);
+    }
+
+    private void repeat(String name, Duration pause, int pausesPerRun, CheckedRunnable<IOException> step) {
+        Thread.ofPlatform().daemon().name("leasehold-" + name + "-" + data.identity().node()).start(() -> {
+            try {
+                long nanos = 0;
+                while (!closed.await(Math.max(pause.toNanos(), nanos * pausesPerRun), TimeUnit.NANOSECONDS)) {
+                    long startNanos = clock.getAsLong();
+                    step.run();
+                    nanos = clock.getAsLong() - startNanos;
+                }
+            } catch (InterruptedException | IOException | RuntimeException | Error e) {
+                onFailure.accept(e);
+            }
+        });
+    }
+
+    private void syncWatermarks() {
+        if (groups.get() instanceof Groups all) {
+            all.syncWatermarks(syncRounds++ % ROUNDS_PER_PROBE == 0, health::probeDisk);
+        }
+    }
+
+    private void scrub() throws IOException {
+        data.mendIdentity();
+        if (groups.get() instanceof Groups all) {
+            all.scrub();
+        }
+    }
+
+    @Override
+    public void close() {
+        closed.countDown();
+    }
+}

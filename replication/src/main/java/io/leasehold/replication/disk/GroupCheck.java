@@ -1,0 +1,170 @@
+package io.leasehold.replication.disk;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.lang.System.Logger.Level;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Properties;
+import org.apache.ratis.io.MD5Hash;
+import org.jspecify.annotations.Nullable;
+
+/// Compares the files of one group with its watermark, and plans the repairs that a crash has made necessary. It changes nothing itself.
+final class GroupCheck {
+    private static final System.Logger LOG = System.getLogger(GroupCheck.class.getName());
+
+    private final Path group;
+    private final Mark mark;
+    private final List<Repair> repairs = new ArrayList<>();
+    /// What is wrong with a snapshot that is newer than the one in use.
+    private @Nullable Damage badSnapshot;
+
+    interface Repair {
+        void carryOut() throws IOException;
+    }
+
+    GroupCheck(Path group, Mark mark) {
+        this.group = group;
+        this.mark = mark;
+    }
+
+    /// The mark of a group in format 1, which has no watermark: what its files say of each other.
+    static Mark inferMark(Path group) throws IOException {
+        Mark mark = new Mark();
+        MembersFile members = MembersFile.read(group);
+        mark.members = members.checksum();
+        List<LogSegment.Name> log = LogFiles.list(group);
+        mark.index = log.stream().mapToLong(name -> name.isOpen() ? name.first() - 1 : name.last()).max().orElse(Mark.NONE);
+        boolean hasSnapshot = !StoredSnapshot.list(GroupFiles.snapshots(group)).isEmpty();
+        if (!hasSnapshot && !log.isEmpty()) {
+            mark.snapshotIndex = log.getFirst().first() - 1;
+        }
+        // Only a member that has just received a snapshot has no open segment.
+        boolean hasReceived = Files.exists(GroupFiles.received(group)) || (hasSnapshot && log.isEmpty() && members.voters() > 1);
+        if (members.index() >= 0 && !hasReceived && log.stream().noneMatch(LogSegment.Name::isOpen)) {
+            throw new Damage("the log file " + LogSegment.Name.open(GroupFiles.current(group), mark.index + 1).file() + " is missing");
+        }
+        return mark;
+    }
+
+    /// Checks the files of a group that does not run.
+    ///
+    /// @param isMarkExact false for an inferred mark, which this raises to what it finds
+    List<Repair> atRest(boolean isMarkExact) throws IOException {
+        checkVote();
+        long snapshotIndex = chooseSnapshot();
+        LogFiles log = checkLog(snapshotIndex);
+        log.checkTail(isMarkExact);
+        if (!isMarkExact) {
+            mark.index = log.lastIndex();
+            mark.snapshotIndex = snapshotIndex;
+        }
+        Damage tolerated = badSnapshot != null ? badSnapshot : snapshotIndex < mark.snapshotIndex ? missingSnapshot() : null;
+        if (tolerated != null) {
+            repairs.add(() -> LOG.log(Level.WARNING, "{0}; the log has all that it held", tolerated.getMessage()));
+        }
+        repairs.addAll(log.repairs());
+        repairs.add(this::tidy);
+        return repairs;
+    }
+
+    /// Checks the vote, the members and the log of a group that runs. Ratis may change them meanwhile, which can look like damage once.
+    void whileRunning(long snapshotIndex) throws IOException {
+        checkVote();
+        LogFiles _ = checkLog(snapshotIndex);
+    }
+
+    private void checkVote() throws IOException {
+        Path file = GroupFiles.current(group).resolve("raft-meta");
+        if (!Files.exists(file)) {
+            throw new Damage("the vote " + file + " is missing");
+        }
+        Properties stored = new Properties();
+        try (InputStream in = Files.newInputStream(file)) {
+            stored.load(in);
+        } catch (IllegalArgumentException _) {
+            stored.clear();
+        }
+        String term = stored.getProperty("term", "");
+        String vote = stored.getProperty("votedFor");
+        if (!term.matches("\\d{1,18}") || vote == null) {
+            throw new Damage("the vote " + file + " is damaged");
+        }
+        if (Long.parseLong(term) < mark.term || (Long.parseLong(term) == mark.term && !mark.vote.isEmpty() && !mark.vote.equals(vote))) {
+            throw new Damage("the vote " + file + " is stale or damaged: this node has been in term " + mark.term
+                    + (mark.vote.isEmpty() ? "" : " and voted for " + mark.vote));
+        }
+    }
+
+    /// Ratis installs a snapshot by moving the old directory aside and the new one in its place. It then deletes the log without having
+    /// synced those names, so the newest snapshot may lie in any of the three.
+    private long chooseSnapshot() throws IOException {
+        List<Path> places = new ArrayList<>(List.of(GroupFiles.snapshots(group)));
+        places.addAll(DataDirectory.list(group).stream().filter(GroupCheck::isMovedAside).toList());
+        places.addAll(DataDirectory.list(GroupFiles.received(group)));
+        List<StoredSnapshot> found = new ArrayList<>();
+        for (Path place : places) {
+            found.addAll(StoredSnapshot.list(place));
+        }
+        found.sort(StoredSnapshot.NEWEST_FIRST);
+        for (StoredSnapshot snapshot : found) {
+            StoredSnapshot inPlace = StoredSnapshot.of(group, snapshot.position());
+            try {
+                MD5Hash digest = snapshot.verify();
+                repairs.add(() -> {
+                    if (!snapshot.equals(inPlace)) {
+                        Files.createDirectories(GroupFiles.snapshots(group));
+                        DataDirectory.sync(snapshot.file());
+                        inPlace.take(snapshot.file(), digest);
+                    }
+                    // The process may have been killed before it synced these names.
+                    DataDirectory.sync(GroupFiles.snapshots(group));
+                    DataDirectory.sync(group);
+                    inPlace.deleteOthers();
+                });
+                return snapshot.position().getIndex();
+            } catch (Damage e) {
+                badSnapshot = badSnapshot == null && snapshot.equals(inPlace) ? e : badSnapshot;
+            }
+        }
+        if (!DataDirectory.list(GroupFiles.snapshots(group)).isEmpty()) {
+            repairs.add(() -> DataDirectory.delete(GroupFiles.snapshots(group)));
+        }
+        return Mark.NONE;
+    }
+
+    private static boolean isMovedAside(Path file) {
+        return file.getFileName().toString().startsWith("sm.");
+    }
+
+    private LogFiles checkLog(long snapshotIndex) throws IOException {
+        MembersFile members = MembersFile.read(group);
+        LogFiles log = new LogFiles(group, snapshotIndex + 1, mark, members.checksum());
+        if (!log.isComplete()) {
+            throw badSnapshot != null ? badSnapshot : snapshotIndex < mark.snapshotIndex ? missingSnapshot() : log.lack();
+        }
+        // Ratis stores earlier members again while it replays the log.
+        boolean exists = members.index() >= 0;
+        if (members.checksum() != mark.members && !(exists && (members.checksum() == mark.offeredMembers || log.hasMembers()))) {
+            throw new Damage("the file of members " + MembersFile.in(group) + (exists ? " is stale or damaged" : " is missing"));
+        }
+        return log;
+    }
+
+    private Damage missingSnapshot() {
+        return new Damage("the snapshot up to entry " + mark.snapshotIndex + " is missing from " + GroupFiles.snapshots(group));
+    }
+
+    private void tidy() throws IOException {
+        for (Path file : DataDirectory.list(group)) {
+            if (isMovedAside(file) || file.equals(GroupFiles.received(group)) || file.endsWith(SnapshotFile.DRAFT)) {
+                DataDirectory.delete(file);
+            }
+        }
+        Files.createDirectories(GroupFiles.snapshots(group));
+        DataDirectory.sync(GroupFiles.current(group));
+        DataDirectory.sync(group);
+    }
+}

@@ -1,0 +1,133 @@
+package io.leasehold.replication.raft;
+
+import com.google.common.util.concurrent.Uninterruptibles;
+import io.leasehold.structures.internal.replicated.protocol.Decoder;
+import io.leasehold.structures.internal.replicated.protocol.Request;
+import java.io.IOException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeoutException;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.proto.RaftProtos.StartLeaderElectionReplyProto;
+import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.thirdparty.com.google.protobuf.MessageLite;
+
+/// Has Ratis handle the messages for one replica, and lets a response out only when all that it promises is durable. Thread-safe.
+final class Inbox {
+    private final int group;
+    private final RaftServer.Division division;
+    private final RaftServer server;
+    private final Replica replica;
+    private final Surroundings node;
+    // Guarded by this, which is held while Ratis takes an append or a piece of a snapshot.
+    private CompletableFuture<?> appending = CompletableFuture.completedFuture(null);
+    private Span appended = new Span(0, 0, 0);
+
+    /// What tells appends apart.
+    private record Span(long term, long first, int count) {
+    }
+
+    Inbox(int group, RaftServer.Division division, Replica replica, Surroundings node) {
+        this.group = group;
+        this.division = division;
+        this.replica = replica;
+        this.node = node;
+        server = division.getRaftServer();
+    }
+
+    /// It may block, as to store a vote.
+    CompletableFuture<byte[]> receive(Request.Raft call) throws IOException {
+        if (node.condition().get().isDiskHung()) {
+            // Each message would keep a thread.
+            throw new IOException("the disk of this node hangs");
+        }
+        CompletableFuture<? extends MessageLite> reply = switch (call.method()) {
+            case Transport.VOTE -> CompletableFuture.completedFuture(vote(RequestVoteRequestProto.parseFrom(call.message())));
+            case Transport.APPEND -> append(AppendEntriesRequestProto.parseFrom(call.message()));
+            case Transport.SNAPSHOT -> CompletableFuture.completedFuture(install(InstallSnapshotRequestProto.parseFrom(call.message())));
+            case Transport.ELECT -> CompletableFuture.completedFuture(campaign(StartLeaderElectionRequestProto.parseFrom(call.message())));
+            default -> throw Decoder.unknown("Raft method", call.method());
+        };
+        return reply.thenApply(MessageLite::toByteArray);
+    }
+
+    /// A node must not answer for an earlier one of its number.
+    private void checkAddressee(RaftRpcRequestProto header) throws IOException {
+        if (!header.getReplyId().equals(server.getId().toByteString())) {
+            throw new IOException("this is " + server.getId() + ", not " + header.getReplyId().toStringUtf8());
+        }
+    }
+
+    private RequestVoteReplyProto vote(RequestVoteRequestProto request) throws IOException {
+        checkAddressee(request.getServerRequest());
+        RequestVoteReplyProto reply = server.requestVote(request);
+        if (!request.getPreVote() && reply.getServerReply().getSuccess()) {
+            replica.promises().keepTerm(request.getCandidateTerm());
+        }
+        return reply;
+    }
+
+    private StartLeaderElectionReplyProto campaign(StartLeaderElectionRequestProto request) throws IOException {
+        checkAddressee(request.getServerRequest());
+        if (!node.condition().get().mayLead(group)) {
+            throw new IOException("this node cannot lead group " + group + " now");
+        }
+        return server.startLeaderElection(request);
+    }
+
+    /// Ratis has a repeated append wait for the sync of the first, but takes any append that begins at the same index for a repetition.
+    /// It would then acknowledge entries of a new leader that it has not even stored, so only a true repetition may pass early.
+    private synchronized CompletableFuture<AppendEntriesReplyProto> append(AppendEntriesRequestProto request) throws IOException {
+        checkAddressee(request.getServerRequest());
+        int count = request.getEntriesCount();
+        Span span = new Span(request.getLeaderTerm(), count == 0 ? -1 : request.getEntries(0).getIndex(), count);
+        if (!span.equals(appended)) {
+            awaitAppends();
+        }
+        CompletableFuture<AppendEntriesReplyProto> reply = server.appendEntriesAsync(request).thenApply(said -> confirm(request, said));
+        appending = appending.isDone() ? reply : CompletableFuture.allOf(appending, reply);
+        appended = span;
+        return reply;
+    }
+
+    private void awaitAppends() throws IOException {
+        try {
+            Uninterruptibles.getUninterruptibly(appending, node.timeouts().append());
+        } catch (ExecutionException _) {
+            // Its sender has been told.
+        } catch (TimeoutException e) {
+            throw new IOException("group " + group + " is still syncing earlier entries", e);
+        }
+    }
+
+    private AppendEntriesReplyProto confirm(AppendEntriesRequestProto request, AppendEntriesReplyProto reply) {
+        if (reply.getResult() == AppendEntriesReplyProto.AppendResult.SUCCESS) {
+            replica.promises().keepTerm(request.getLeaderTerm());
+            if (request.getEntriesCount() > 0) {
+                replica.promises().afterAppend(TermIndex.valueOf(request.getEntriesList().getLast()), division.getRaftLog().getFlushIndex());
+            }
+            replica.snapshots().discardPieces();
+        }
+        return reply;
+    }
+
+    /// Ratis forgets the writes that its log has queued when it installs a snapshot, and all later appends would wait for them.
+    private synchronized InstallSnapshotReplyProto install(InstallSnapshotRequestProto request) throws IOException {
+        checkAddressee(request.getServerRequest());
+        awaitAppends();
+        replica.promises().expectMembers(request.getLastRaftConfigurationLogEntryProto());
+        InstallSnapshotReplyProto reply = replica.snapshots().receive(request.getSnapshotChunk(), () -> server.installSnapshot(request));
+        if (reply.getServerReply().getSuccess()) {
+            replica.promises().keepTerm(request.getLeaderTerm());
+        }
+        return reply;
+    }
+}

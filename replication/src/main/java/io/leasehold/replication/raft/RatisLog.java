@@ -1,0 +1,86 @@
+package io.leasehold.replication.raft;
+
+import com.google.common.base.Throwables;
+import java.io.InterruptedIOException;
+import java.nio.channels.ClosedByInterruptException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Consumer;
+import java.util.logging.Handler;
+import java.util.logging.Level;
+import java.util.logging.LogRecord;
+import java.util.logging.Logger;
+import org.apache.ratis.protocol.exceptions.AlreadyClosedException;
+import org.apache.ratis.protocol.exceptions.GroupMismatchException;
+import org.apache.ratis.protocol.exceptions.NotLeaderException;
+import org.apache.ratis.protocol.exceptions.ServerNotReadyException;
+import org.jspecify.annotations.Nullable;
+
+/// Passes Ratis's real errors on, at a limited rate. Ratis also logs each step, and a stack trace for each message that meets a dead or
+/// stopping node. Thread-safe.
+final class RatisLog extends Handler {
+    private static final Duration INTERVAL = Duration.ofMinutes(1);
+    private static final List<Class<? extends Throwable>> ROUTINE = List.of(Transport.Undelivered.class, ServerNotReadyException.class,
+            GroupMismatchException.class, AlreadyClosedException.class, NotLeaderException.class, InterruptedException.class,
+            InterruptedIOException.class, ClosedByInterruptException.class, RejectedExecutionException.class, CancellationException.class);
+    // The JDK forgets the level of a logger that nobody refers to.
+    private static final Logger RATIS = Logger.getLogger("org.apache.ratis");
+
+    private final Consumer<String> out;
+    /// By the name of the logger. Guarded by this.
+    private final Map<String, Shown> shown = new HashMap<>();
+
+    private record Shown(Instant time, long heldBackSince) {
+    }
+
+    RatisLog(Consumer<String> out) {
+        this.out = out;
+    }
+
+    /// Takes effect unless the program has set a level for Ratis.
+    static synchronized void install() {
+        if (RATIS.getLevel() == null) {
+            System.Logger log = System.getLogger(RatisLog.class.getName());
+            RATIS.setLevel(Level.WARNING);
+            RATIS.setUseParentHandlers(false);
+            RATIS.addHandler(new RatisLog(line -> log.log(System.Logger.Level.WARNING, line)));
+        }
+    }
+
+    @Override
+    public synchronized void publish(LogRecord record) {
+        Throwable thrown = record.getThrown();
+        if (thrown == null ? record.getLevel().intValue() < Level.SEVERE.intValue() : isRoutine(thrown)) {
+            return;
+        }
+        Shown last = shown.get(record.getLoggerName());
+        if (last != null && Duration.between(last.time, record.getInstant()).abs().compareTo(INTERVAL) < 0) {
+            shown.put(record.getLoggerName(), new Shown(last.time, last.heldBackSince + 1));
+            return;
+        }
+        shown.put(record.getLoggerName(), new Shown(record.getInstant(), 0));
+        out.accept("Ratis: " + record.getMessage() + describe(thrown)
+                + (last == null || last.heldBackSince == 0 ? "" : " (and " + last.heldBackSince + " more since the last)"));
+    }
+
+    private static boolean isRoutine(Throwable thrown) {
+        return Throwables.getCausalChain(thrown).stream().anyMatch(cause -> ROUTINE.stream().anyMatch(type -> type.isInstance(cause)));
+    }
+
+    private static String describe(@Nullable Throwable thrown) {
+        return thrown == null ? "" : ": " + Throwables.getRootCause(thrown);
+    }
+
+    @Override
+    public void flush() {
+    }
+
+    @Override
+    public void close() {
+    }
+}

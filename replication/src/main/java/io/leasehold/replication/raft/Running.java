@@ -1,0 +1,84 @@
+package io.leasehold.replication.raft;
+
+import io.leasehold.replication.disk.GroupFiles;
+import io.leasehold.replication.disk.Watermark;
+import io.leasehold.replication.state.Structures;
+import io.leasehold.structures.internal.replicated.protocol.Place;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.raftlog.RaftLog;
+
+/// The parts of a replica that runs. Thread-safe.
+record Running(int group, RaftServer.Division division, Proposer proposer, Inbox inbox, Scrubber scrubber, Transfers transfers) {
+    /// @param root of the data directory
+    static Running start(int group, RaftServer.Division division, Path root, Surroundings node) {
+        Replica replica = (Replica) division.getStateMachine();
+        Proposer proposer = new Proposer(group, division.getRaftServer(), division.getInfo(), replica, node);
+        Scrubber scrubber = new Scrubber(GroupFiles.of(root, group), replica.promises().watermark(), replica.snapshots());
+        proposer.start();
+        return new Running(group, division, proposer, new Inbox(group, division, replica, node), scrubber,
+                new Transfers(group, scrubber, node.clock()));
+    }
+
+    Replica replica() {
+        return proposer.replica();
+    }
+
+    long storedBytes() {
+        return replica().contents() instanceof Structures structures ? structures.storedBytes() : 0;
+    }
+
+    /// It takes no lock.
+    Vitals vitals() {
+        RaftLog log = division.getRaftLog();
+        Promises promises = replica().promises();
+        return new Vitals(group, promises.flushingIndex(), log.getFlushIndex(), log.getLastCommittedIndex(),
+                division.getInfo().getLastAppliedIndex(), division.getInfo().getCurrentTerm() <= promises.storedTerm(), scrubber.damage());
+    }
+
+    /// Lets time pass if this node leads, and takes a snapshot if one is due.
+    void tick() {
+        if (proposer.isLeader()) {
+            proposer.tick();
+        }
+        replica().snapshotIfDue(index -> {
+            CompletableFuture<Long> _ = division.getRaftLog().purge(index);
+        });
+    }
+
+    /// Syncs the watermark if it has changed. In a probe, the catalogue's is synced in any case.
+    ///
+    /// @param timer runs that sync
+    void syncWatermark(boolean isProbe, Consumer<Runnable> timer) {
+        Promises promises = replica().promises();
+        Watermark watermark = promises.watermark();
+        if ((isProbe || watermark.isDirty()) && replica().contents() instanceof Structures structures) {
+            long applied = division.getInfo().getLastAppliedIndex();
+            unlessStopped(() -> promises.orStop(() -> watermark.noteStored(structures.storedBytes(), applied)));
+        }
+        if (watermark.isDirty() || (isProbe && group == Place.CATALOGUE.group())) {
+            timer.accept(() -> unlessStopped(() -> promises.orStop(watermark::sync)));
+        }
+        // A candidate's vote for itself is then durable by the time it has won.
+        unlessStopped(() -> promises.keepTerm(0));
+    }
+
+    private void unlessStopped(Runnable step) {
+        try {
+            step.run();
+        } catch (UncheckedIOException e) {
+            if (!replica().isStopped()) {
+                throw e;
+            }
+        }
+    }
+
+    /// Takes no more requests, and applies nothing more.
+    void stop() {
+        proposer.close();
+        replica().stop();
+    }
+}

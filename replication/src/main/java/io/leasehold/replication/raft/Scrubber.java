@@ -1,0 +1,81 @@
+package io.leasehold.replication.raft;
+
+import io.leasehold.replication.disk.GroupFiles;
+import io.leasehold.replication.disk.Watermark;
+import java.io.IOException;
+import java.lang.System.Logger.Level;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.apache.ratis.statemachine.SnapshotInfo;
+import org.jspecify.annotations.Nullable;
+
+/// Checks the files of a replica that runs. The node's memory has all that they hold, so a new snapshot mends a damaged snapshot or log.
+/// Ratis writes the vote and the members anew at the next election. Thread-safe.
+final class Scrubber {
+    private static final System.Logger LOG = System.getLogger(Scrubber.class.getName());
+    /// Ratis may rename or delete a file under a check.
+    private static final int ATTEMPTS = 3;
+
+    private final Path directory;
+    private final Watermark watermark;
+    private final Snapshots snapshots;
+    private volatile @Nullable String snapshotDamage;
+    private volatile @Nullable String logDamage;
+
+    Scrubber(Path directory, Watermark watermark, Snapshots snapshots) {
+        this.directory = directory;
+        this.watermark = watermark;
+        this.snapshots = snapshots;
+    }
+
+    /// Checks all files.
+    void scrub() {
+        try {
+            checkSnapshot();
+        } catch (IOException _) {
+            // It is noted.
+        }
+        String found = checkLog();
+        for (int attempt = 1; found != null && attempt < ATTEMPTS; attempt++) {
+            found = found.equals(checkLog()) ? found : null;
+        }
+        if (found != null) {
+            snapshots.want();
+            if (!found.equals(logDamage)) {
+                LOG.log(Level.WARNING, "{0}; writing a snapshot from memory", found);
+            }
+        }
+        logDamage = found;
+    }
+
+    /// Checks the snapshot, and has it written anew if it is damaged.
+    void checkSnapshot() throws IOException {
+        boolean isKnown = snapshots.isDamaged();
+        try {
+            snapshots.verify();
+        } catch (IOException e) {
+            snapshotDamage = String.valueOf(e.getMessage());
+            if (!isKnown) {
+                LOG.log(Level.WARNING, "{0}; writing it anew from memory", snapshotDamage);
+            }
+            throw e;
+        }
+    }
+
+    private @Nullable String checkLog() {
+        SnapshotInfo snapshot = snapshots.getLatestSnapshot();
+        try {
+            GroupFiles.scrub(directory, watermark, snapshot == null ? -1 : snapshot.getIndex());
+            return null;
+        } catch (IOException e) {
+            return snapshots.isInstalling() ? null : String.valueOf(e.getMessage());
+        }
+    }
+
+    /// What is wrong and not yet mended, a sentence for each file.
+    List<String> damage() {
+        return Stream.of(snapshots.isDamaged() ? snapshotDamage : null, logDamage).filter(Objects::nonNull).toList();
+    }
+}

@@ -1,0 +1,33 @@
+package io.leasehold.replication.raft;
+
+import com.google.common.collect.Comparators;
+import java.time.Duration;
+
+/// The times that follow from a node's election timeout.
+///
+/// @param election the least silence after which a follower campaigns
+public record Timeouts(Duration election) {
+    /// A follower campaigns after this at the latest, and a leader steps down when its majority has been silent as long.
+    Duration electionMax() {
+        return election.multipliedBy(9).dividedBy(5);
+    }
+
+    /// How long a grant to read one-sidedly lasts. A group with readers logs an entry at each half of it.
+    public int authorityMillis() {
+        return Math.toIntExact(election.toMillis() * 7 / 5);
+    }
+
+    /// A sync, an entry or a request to the control thread that takes longer is taken to hang.
+    public Duration stall() {
+        return election.multipliedBy(4).plusSeconds(1);
+    }
+
+    Duration append() {
+        return Comparators.max(Duration.ofSeconds(5), election.multipliedBy(10));
+    }
+
+    /// For a hand-over, which includes an election.
+    Duration handOver() {
+        return Comparators.max(Duration.ofSeconds(2), election.multipliedBy(4));
+    }
+}
