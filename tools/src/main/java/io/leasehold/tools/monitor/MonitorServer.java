@@ -31,6 +31,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.function.ToDoubleFunction;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -90,6 +91,12 @@ public final class MonitorServer implements NodeMonitor {
         gauge("lag.entries", "how many entries fewer this replica has applied than the furthest", Members.Replica::lag);
         gauge("stored.bytes", "what the structures of this replica store", Members.Replica::storedBytes);
         gauge("suspended", "1 if this node has suspended an object of the group", replica -> replica.hasSuspendedObject() ? 1 : 0);
+        if (view.isDurable()) {
+            healthGauge("sync.seconds", "how long the last sync took, or the current one has", health -> health.syncTime().toNanos() / 1e9);
+            healthGauge("unapplied.entries", "committed entries that the replicas have yet to apply", Members.Health::unappliedEntries);
+            healthGauge("damaged.files", "damaged files that the node has not yet mended", Members.Health::damagedFiles);
+            healthGauge("troubles", "how many things keep the node from working well", health -> health.troubles().size());
+        }
         if (view.certificateDaysLeft().isPresent()) {
             // Prometheus's lint takes a separate word "days" for a unit, and allows only seconds.
             Gauge.builder("leasehold.node.certificate.daysleft", () -> view.certificateDaysLeft().orElseThrow())
@@ -106,6 +113,11 @@ public final class MonitorServer implements NodeMonitor {
     private void gauge(String name, String description, ToLongFunction<Members.Replica> value) {
         replicaGauges.put(MultiGauge.builder("leasehold.replica." + name).description(description)
                 .tag("node", String.valueOf(view.node().number())).register(registry), value);
+    }
+
+    private void healthGauge(String name, String description, ToDoubleFunction<Members.Health> value) {
+        Gauge.builder("leasehold.node." + name, () -> view.health().map(value::applyAsDouble).orElse(Double.NaN)).description(description)
+                .tag("node", String.valueOf(view.node().number())).register(registry);
     }
 
     private synchronized String metrics() {

@@ -34,6 +34,7 @@ final class NodeView implements AutoCloseable {
     private final InstantSource clock;
     private final Supplier<Result<Members.Member>> members;
     private final Supplier<Result<StructureInfo>> structures;
+    private final Supplier<Result<Members.Health>> health;
     private final ScheduledExecutorService sampler =
             Executors.newSingleThreadScheduledExecutor(Thread.ofPlatform().daemon().name("leasehold-monitor").factory());
     // Guarded by itself.
@@ -61,6 +62,8 @@ final class NodeView implements AutoCloseable {
         this.clock = clock;
         members = Suppliers.memoizeWithExpiration(() -> Result.of(() -> isDurable() ? client.members().list() : List.of()), FRESH);
         structures = Suppliers.memoizeWithExpiration(() -> Result.of(client::list), FRESH);
+        health = Suppliers.memoizeWithExpiration(
+                () -> Result.of(() -> isDurable() ? client.members().health(node.number()).stream().toList() : List.of()), FRESH);
     }
 
     void start() {
@@ -99,6 +102,11 @@ final class NodeView implements AutoCloseable {
         return structures.get();
     }
 
+    /// Empty if the node is not durable, or does not say.
+    Optional<Members.Health> health() {
+        return health.get().items.stream().findAny();
+    }
+
     List<Members.Replica> ownReplicas() {
         return members().items.stream().filter(member -> member.node() == node.number()).flatMap(member -> member.replicas().stream())
                 .toList();
@@ -119,6 +127,10 @@ final class NodeView implements AutoCloseable {
         String failure = now().failure;
         if (!failure.isEmpty() || !isDurable()) {
             return failure;
+        }
+        List<String> troubles = health().map(Members.Health::troubles).orElse(List.of());
+        if (!troubles.isEmpty()) {
+            return String.join("; ", troubles);
         }
         List<Members.Replica> own = ownReplicas();
         return own.isEmpty() ? "the node has not joined its cluster" : own.stream().filter(replica -> replica.leader() < 0)
