@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import jdk.net.ExtendedSocketOptions;
 
 /// One TCP connection beside a connection of queue pairs: it carries what they must know of each other, and then lives as long as
@@ -69,6 +70,11 @@ final class Exchange implements AutoCloseable {
     /// Who the peer has proved to be.
     Optional<String> principal() {
         return socket instanceof TlsSocket tls ? tls.principal() : Optional.empty();
+    }
+
+    /// Tests whether that proof still holds.
+    BooleanSupplier admission() {
+        return socket instanceof TlsSocket tls ? tls.admission() : () -> true;
     }
 
     /// What a frame says.

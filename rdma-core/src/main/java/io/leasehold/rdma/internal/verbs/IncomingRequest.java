@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
 
 /// A peer that asks for a connection and waits for the answer until its deadline.
 final class IncomingRequest implements ConnectionRequest, PendingConnection {
@@ -60,6 +61,11 @@ final class IncomingRequest implements ConnectionRequest, PendingConnection {
     @Override
     public Optional<String> principal() {
         return exchange.principal();
+    }
+
+    @Override
+    public BooleanSupplier admission() {
+        return exchange.admission();
     }
 
     @Override
