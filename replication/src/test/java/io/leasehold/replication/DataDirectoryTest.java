@@ -130,6 +130,20 @@ final class DataDirectoryTest {
         assertThat(checksums()).isEqualTo(before);
     }
 
+    @ParameterizedTest
+    @CsvSource({"log_inprogress.*, log_inprogress_", "log_.*, log_inprogress", "snapshot\\.[0-9_]+, snapshot", ".*md5, .md5"})
+    void aDirectoryOfFormat1ThatLacksFilesIsNotMigrated(String pattern, String name) throws IOException {
+        unpack();
+        for (Path file : checksums().keySet()) {
+            if (file.getFileName().toString().matches(pattern)) {
+                Files.delete(file);
+            }
+        }
+        Map<Path, Integer> before = checksums();
+        assertThatThrownBy(this::open).hasMessageContaining(name).hasMessageContaining("missing");
+        assertThat(checksums()).isEqualTo(before);
+    }
+
     @Test
     void aDamagedSnapshotIsNamed_andTheDirectoryOpensOnceItIsRestored() throws Exception {
         unpack();

@@ -74,6 +74,16 @@ final class RecordedReplicationProtocolTest {
     }
 
     @Test
+    void aCheckupHasTheRecordedBytes() {
+        assertThat(new Request(6, 7, new Request.Checkup()).encode()).asHexString().isEqualTo("01000000000000000600000007" + "09");
+        Answer.Health health = new Answer.Health(List.of("t"), true, 1, 2, 3);
+        byte[] bytes = new Response(7, health).encode();
+        assertThat(bytes).asHexString().isEqualTo("0000000000000007" + "18" + "000000010000000174" + "01" + "0000000000000001" + "00000002"
+                + "0000000000000003");
+        assertThat(Response.decode(bytes).answer()).isEqualTo(health);
+    }
+
+    @Test
     void aDamagedRequestIsRefused_orMeansSomethingElse() {
         Random random = new Random(RunSeed.value());
         for (byte[] whole : requests()) {

@@ -8,7 +8,19 @@ public final class Damage extends IOException {
     @Serial
     private static final long serialVersionUID = 1;
 
+    private final boolean isInLog;
+
     Damage(String message) {
+        this(message, false);
+    }
+
+    Damage(String message, boolean isInLog) {
         super(message);
+        this.isInLog = isInLog;
+    }
+
+    /// Whether it lies in entries, which a snapshot can replace.
+    public boolean isInLog() {
+        return isInLog;
     }
 }

@@ -72,8 +72,8 @@ final class GroupCheck {
 
     /// Checks the vote, the members and the log of a group that runs. Ratis may change them meanwhile, which can look like damage once.
     void whileRunning(long snapshotIndex) throws IOException {
-        checkVote();
         LogFiles _ = checkLog(snapshotIndex);
+        checkVote();
     }
 
     private void checkVote() throws IOException {

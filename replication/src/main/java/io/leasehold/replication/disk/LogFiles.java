@@ -67,7 +67,7 @@ final class LogFiles {
         for (LogSegment.Stored entry : segment.entries()) {
             if (entry.index() == mark.index && mark.indexTerm != 0 && entry.term() != mark.indexTerm) {
                 throw new Damage("the log " + name.file() + " is stale: its entry " + entry.index() + " is of term " + entry.term()
-                        + ", and this node has acknowledged one of term " + mark.indexTerm);
+                        + ", and this node has acknowledged one of term " + mark.indexTerm, true);
             }
             hasMembers |= entry.checksum() == members;
             confirmedBytes = entry.index() <= mark.index ? entry.end() : confirmedBytes;
@@ -135,7 +135,7 @@ final class LogFiles {
         String entries = "the entries " + next + " to " + mark.index + ", which this node has acknowledged";
         return new Damage(tail != null ? "the log " + tail.file + " is shortened or stale: it is missing " + entries
                 : "the log file " + LogSegment.Name.open(GroupFiles.current(group), next).file() + " or log_" + next
-                        + "-* is missing, with " + entries);
+                        + "-* is missing, with " + entries, true);
     }
 
     /// Checks that a crash explains whatever follows the last entry.
@@ -152,7 +152,7 @@ final class LogFiles {
     }
 
     private static Damage damaged(Path file, int position) {
-        return new Damage("the log " + file + " is damaged at byte " + position);
+        return new Damage("the log " + file + " is damaged at byte " + position, true);
     }
 
     long lastIndex() {

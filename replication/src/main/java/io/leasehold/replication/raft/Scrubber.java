@@ -1,5 +1,6 @@
 package io.leasehold.replication.raft;
 
+import io.leasehold.replication.disk.Damage;
 import io.leasehold.replication.disk.GroupFiles;
 import io.leasehold.replication.disk.Watermark;
 import java.io.IOException;
@@ -37,17 +38,20 @@ final class Scrubber {
         } catch (IOException _) {
             // It is noted.
         }
-        String found = checkLog();
+        IOException found = checkLog();
         for (int attempt = 1; found != null && attempt < ATTEMPTS; attempt++) {
-            found = found.equals(checkLog()) ? found : null;
+            found = checkLog();
         }
-        if (found != null) {
+        boolean isInLog = found instanceof Damage damage && damage.isInLog();
+        if (isInLog) {
             snapshots.want();
-            if (!found.equals(logDamage)) {
-                LOG.log(Level.WARNING, "{0}; writing a snapshot from memory", found);
-            }
         }
-        logDamage = found;
+        String said = found == null ? null : String.valueOf(found.getMessage());
+        if (said != null && !said.equals(logDamage)) {
+            LOG.log(Level.WARNING, "{0}; {1}", said,
+                    isInLog ? "writing a snapshot from memory" : "do not restart this node before the next election of that group");
+        }
+        logDamage = said;
     }
 
     /// Checks the snapshot, and has it written anew if it is damaged.
@@ -64,13 +68,13 @@ final class Scrubber {
         }
     }
 
-    private @Nullable String checkLog() {
+    private @Nullable IOException checkLog() {
         SnapshotInfo snapshot = snapshots.getLatestSnapshot();
         try {
             GroupFiles.scrub(directory, watermark, snapshot == null ? -1 : snapshot.getIndex());
             return null;
         } catch (IOException e) {
-            return snapshots.isInstalling() ? null : String.valueOf(e.getMessage());
+            return snapshots.isInstalling() ? null : e;
         }
     }
 

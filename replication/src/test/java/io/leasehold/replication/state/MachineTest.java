@@ -111,6 +111,18 @@ final class MachineTest {
         assertThat(add(2, machine.timeMicros())).isEqualTo(new Answer.Value(1));
     }
 
+    private int authorise(long term, int millis) {
+        machine.apply(Entry.decode(ByteBuffer.wrap(new Entry(term, 1, ROOM, List.of(new Entry.Authorise(millis))).encode())), ++index);
+        return machine.authorityMillis();
+    }
+
+    @Test
+    void theLongestAuthorityThatMayLastIsKnown_alsoAfterASnapshot() {
+        assertThat(List.of(authorise(1, 4200), authorise(1, 700))).containsExactly(4200, 4200);
+        restart(() -> { });
+        assertThat(List.of(machine.authorityMillis(), authorise(1, 140), authorise(2, 140))).containsExactly(4200, 4200, 140);
+    }
+
     @Test
     void theTimeOfTheLogNeverGoesBack() {
         timeMicros = 1000;

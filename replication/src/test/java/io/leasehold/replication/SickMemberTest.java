@@ -1,0 +1,196 @@
+package io.leasehold.replication;
+
+import static io.leasehold.replication.TestCluster.LONG;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.common.collect.Maps;
+import com.google.common.util.concurrent.Uninterruptibles;
+import io.leasehold.lease.AccessPolicy;
+import io.leasehold.lease.DurableNode;
+import io.leasehold.lease.NodeOptions;
+import io.leasehold.lease.NodeSettings;
+import io.leasehold.lease.Session;
+import io.leasehold.lease.SessionOptions;
+import io.leasehold.replication.disk.GroupFiles;
+import io.leasehold.replication.disk.StoredSnapshot;
+import io.leasehold.structures.Codec;
+import io.leasehold.structures.Leasehold;
+import io.leasehold.structures.Members;
+import io.leasehold.structures.RemoteHashMap;
+import io.leasehold.structures.internal.replicated.ClusterClient;
+import io.leasehold.structures.internal.replicated.protocol.Answer;
+import io.leasehold.structures.internal.replicated.protocol.Request;
+import io.leasehold.testkit.Await;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/// One member's disk, memory or control thread fails while it runs. The trials have the faults that need a process of its own.
+@Timeout(180)
+final class SickMemberTest {
+    private static final int GROUP = 1;
+    private static final NodeOptions NODE = NodeOptions.ofMemory(64 << 20);
+
+    @TempDir
+    Path root;
+
+    private TestCluster cluster(int count, NodeOptions options, long electionMillis) {
+        return new TestCluster(root, count, options,
+                _ -> NodeSettings.builder().electionTimeout(Duration.ofMillis(electionMillis)).build());
+    }
+
+    private static RemoteHashMap<Integer, byte[]> map(Leasehold client, int replicas) {
+        return client.map("map", Codec.INT, Codec.BYTES).timeout(LONG).replicasOn(IntStream.range(0, replicas).toArray()).open();
+    }
+
+    private static void fill(RemoteHashMap<Integer, byte[]> map, int keys, int rounds) {
+        for (int round = 0; round < rounds; round++) {
+            map.putAll(Maps.toMap(IntStream.range(0, keys).boxed().toList(), _ -> new byte[32 << 10]));
+        }
+    }
+
+    private static List<StoredSnapshot> snapshots(Path directory) {
+        try {
+            return StoredSnapshot.list(GroupFiles.snapshots(GroupFiles.of(directory, GROUP)));
+        } catch (IOException _) {
+            return List.of();
+        }
+    }
+
+    private static void flip(Path file, long position) throws IOException {
+        try (RandomAccessFile bytes = new RandomAccessFile(file.toFile(), "rw")) {
+            bytes.seek(position);
+            int before = bytes.read();
+            bytes.seek(position);
+            bytes.write(before ^ 1);
+        }
+    }
+
+    private static boolean isIntact(List<StoredSnapshot> snapshots) {
+        try {
+            return snapshots.size() == 1 && snapshots.getFirst().verify() != null;
+        } catch (IOException _) {
+            return false;
+        }
+    }
+
+    private static List<String> troubles(Leasehold client, int node) {
+        return client.members().health(node).map(Members.Health::troubles).orElse(List.of());
+    }
+
+    @Test
+    void aRottenSnapshotIsWrittenAnewBeforeItIsSent() throws IOException {
+        // No scrub comes within the test.
+        try (TestCluster cluster = cluster(3, NODE, 10_000)) {
+            Leasehold client = cluster.connect();
+            RemoteHashMap<Integer, byte[]> map = map(client, 3);
+            map.put(0, new byte[0]);
+            TestCluster.awaitInSync(client, GROUP, 0, 1, 2);
+            Await.until(LONG, "node 0 leads", () -> TestCluster.leader(client, GROUP) == 0);
+            cluster.stop(2);
+            fill(map, 8, 40);
+            Path first = GroupFiles.of(cluster.directory(0), GROUP).resolve("current");
+            Await.until(LONG, "the log is purged", () -> Stream.of(first.toFile().list()).noneMatch(name -> name.startsWith("log_0-")));
+            flip(snapshots(cluster.directory(0)).getFirst().file(), 1000);
+
+            cluster.start(2);
+            TestCluster.awaitInSync(client, GROUP, 0, 1, 2);
+            assertThat(isIntact(snapshots(cluster.directory(2)))).isTrue();
+            assertThat(isIntact(snapshots(cluster.directory(0)))).isTrue();
+            assertThat(GroupFiles.of(cluster.directory(2), GROUP).resolve("tmp")).doesNotExist();
+        }
+    }
+
+    @Test
+    void aRunningNodeFindsDamage_andMendsItFromMemory() throws IOException {
+        try (TestCluster cluster = cluster(1, NODE, 100)) {
+            Leasehold client = cluster.connect();
+            RemoteHashMap<Integer, byte[]> map = map(client, 1);
+            fill(map, 4, 2);
+            Path directory = cluster.directory(0);
+            flip(GroupFiles.of(directory, GROUP).resolve("current/log_inprogress_0"), 1000);
+            Files.delete(directory.resolve("identity"));
+            Files.delete(directory.resolve("watermarks/" + GROUP));
+            Await.until(LONG, "a snapshot has replaced the log", () -> isIntact(snapshots(directory)));
+            flip(snapshots(directory).getFirst().file(), 1000);
+            Await.until(LONG, "the snapshot is written anew", () -> isIntact(snapshots(directory)));
+            map.put(4, new byte[1]);
+
+            Path vote = GroupFiles.of(directory, GROUP).resolve("current/raft-meta");
+            Path aside = Files.move(vote, root.resolve("vote"));
+            Await.until(LONG, "it tells what it cannot mend",
+                    () -> troubles(client, 0).equals(List.of("the vote " + vote + " is missing")));
+            assertThat(client.members().health(0).orElseThrow().damagedFiles()).isOne();
+            Files.move(aside, vote);
+            cluster.restartAll();
+            assertThat(map).hasSize(5);
+        }
+    }
+
+    @Test
+    void aLeaderWhoseControlThreadHangsIsReplaced() {
+        CountDownLatch resumed = new CountDownLatch(1);
+        AccessPolicy policy = (principal, _, _) -> !principal.equals("staller") || Uninterruptibles.awaitUninterruptibly(resumed, LONG);
+        try (TestCluster cluster = cluster(3, NODE.withPolicy(policy), 300)) {
+            Leasehold client = cluster.connect();
+            map(client, 3).put(0, new byte[1]);
+            Await.until(LONG, "node 0 leads", () -> TestCluster.leader(client, GROUP) == 0);
+            try (Session staller = Session.connect(cluster.node(0).node().address(), SessionOptions.defaults().withPrincipal("staller"))) {
+                CompletableFuture<?> _ = CompletableFuture.runAsync(() -> staller.openOrCreate("any", 8), Thread::startVirtualThread);
+                try (Leasehold other = Leasehold.connect(cluster.addresses().get(1))) {
+                    Await.until(LONG, "another node leads", () -> TestCluster.leader(other, GROUP) != 0);
+                    map(other, 3).put(0, new byte[2]);
+                } finally {
+                    resumed.countDown();
+                }
+            }
+            assertThat(map(client, 3).get(0)).hasSize(2);
+        }
+    }
+
+    @Tag("long")
+    @Test
+    void aMemberWithTooLittleMemoryEnds_andIsHandedNoGroup() {
+        try (TestCluster cluster = cluster(3, NODE, 500)) {
+            Leasehold client = cluster.connect();
+            RemoteHashMap<Integer, byte[]> map = map(client, 3);
+            map.put(0, new byte[0]);
+            TestCluster.awaitInSync(client, GROUP, 0, 1, 2);
+            cluster.stop(0);
+            fill(map, 200, 1);
+            NodeOptions small = NodeOptions.ofMemory(4 << 20).withNode(0).withDevice(cluster.options(0).device());
+            try (DurableNode node = DurableNode.start(small, cluster.directory(0), cluster.addresses())) {
+                Await.until(LONG, "it has ended", () -> {
+                    assertThat(TestCluster.replicas(client, GROUP).values()).noneMatch(replica -> replica.leader() == 0);
+                    return node.whenEnded().isDone();
+                });
+                assertThat(node.whenEnded()).failsWithin(LONG).withThrowableThat().withMessageContaining("--memory 13m");
+            }
+            assertThat(map).hasSize(200);
+        }
+    }
+
+    @Test
+    void theAuthorityOfReadsFollowsTheElectionTimeout() {
+        try (TestCluster cluster = cluster(1, NODE, 20_000)) {
+            Leasehold client = cluster.connect();
+            map(client, 1).put(0, new byte[1]);
+            ClusterClient raw = ClusterClient.of(client.session(), LONG);
+            raw.peers().describe(0, LONG).ifPresent(status -> raw.peers().adopt(status.layout()));
+            Answer answer = raw.ask(GROUP, new Request.Authorise(0), raw.begin("test")).response().answer();
+            assertThat(Duration.ofNanos(((Answer.Authority) answer).remainingNanos()))
+                    .isBetween(Duration.ofSeconds(1), Duration.ofSeconds(28));
+        }
+    }
+}

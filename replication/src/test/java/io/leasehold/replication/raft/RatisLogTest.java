@@ -1,0 +1,41 @@
+package io.leasehold.replication.raft;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.logging.Level;
+import java.util.logging.LogRecord;
+import org.junit.jupiter.api.Test;
+
+final class RatisLogTest {
+    private final List<String> lines = new ArrayList<>();
+    private final RatisLog log = new RatisLog(lines::add);
+
+    private void publish(int second, String logger, Level level, Throwable thrown) {
+        LogRecord record = new LogRecord(level, "at " + second);
+        record.setInstant(Instant.ofEpochSecond(second));
+        record.setLoggerName(logger);
+        record.setThrown(thrown);
+        log.publish(record);
+    }
+
+    @Test
+    void eachPartOfRatisShowsOneErrorAMinute_andCountsTheRest() {
+        for (int second = 0; second <= 60; second++) {
+            publish(second, "snapshots", Level.WARNING, new IOException("No space left on device"));
+        }
+        publish(61, "log", Level.SEVERE, null);
+        assertThat(lines).containsExactly("Ratis: at 0: java.io.IOException: No space left on device",
+                "Ratis: at 60: java.io.IOException: No space left on device (and 59 more since the last)", "Ratis: at 61");
+    }
+
+    @Test
+    void aDeadPeerAndAChangeOfLeadersAreNoErrors() {
+        publish(0, "appender", Level.WARNING, new IOException(new Transport.Undelivered("refused", null)));
+        publish(0, "leader", Level.WARNING, null);
+        assertThat(lines).isEmpty();
+    }
+}
