@@ -16,6 +16,7 @@ import java.net.SocketTimeoutException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -82,6 +83,24 @@ final class NodeCommandTest {
             assertThat(request(node, "HEAD /", "localhost")).startsWith("HTTP/1.1 200").endsWith("\r\n\r\n");
             assertThat(request(node, "POST /", "localhost")).startsWith("HTTP/1.1 405");
             assertThat(request(node, "GET /", "other.invalid")).startsWith("HTTP/1.1 421");
+
+            node.process().toHandle().destroy();
+            assertThat(node.process().waitFor()).isEqualTo(ENDED_BY_SIGTERM);
+        }
+    }
+
+    /// Opening a named pipe waits for a writer, so a sync of it hangs as that of a stuck volume does.
+    @Test
+    void aHungDiskShowsInHealthAndMetrics_andSigtermStillEndsTheNode() throws Exception {
+        Path data = directory.resolve("data");
+        try (Shell.Node node = Shell.Node.start("--http", 0, "--data", data, "--election-timeout", "300ms")) {
+            Await.until(LONG, "it is healthy", () -> get(node, "/health").endsWith("ok\n"));
+            assertThat(get(node, "/metrics")).contains("leasehold_node_sync_seconds", "leasehold_node_unapplied_entries",
+                    "leasehold_node_damaged_files{node=\"0\"} 0");
+            program("", "mkfifo", directory.resolve("pipe").toString());
+            Files.move(directory.resolve("pipe"), data.resolve("watermarks/0"), StandardCopyOption.ATOMIC_MOVE);
+            Await.until(LONG, "it tells", () -> get(node, "/health").matches("(?s)HTTP/1.1 503.*a sync of the disk has taken more.*"));
+            assertThat(get(node, "/metrics")).containsPattern("leasehold_node_sync_seconds\\S+ ([2-9]|\\d\\d+)\\.");
 
             node.process().toHandle().destroy();
             assertThat(node.process().waitFor()).isEqualTo(ENDED_BY_SIGTERM);
