@@ -105,7 +105,7 @@ public final class NodeSettings {
         }
 
         /// Sets how long a [DurableNode] waits for its leader before it calls an election; 500 ms by default. A fail-over takes about twice
-        /// as long. Give all members the same, at least three times as long as a slow sync of their disks takes.
+        /// as long. Give all members the same, at least five times as long as a slow sync of their disks takes.
         ///
         /// @param timeout 100 ms to 30 s
         public Builder electionTimeout(Duration timeout) {

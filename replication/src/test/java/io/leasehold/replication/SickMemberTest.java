@@ -91,8 +91,8 @@ final class SickMemberTest {
 
     @Test
     void aRottenSnapshotIsWrittenAnewBeforeItIsSent() throws IOException {
-        // No scrub comes within the test.
-        try (TestCluster cluster = cluster(3, NODE, 10_000)) {
+        // The first scrub comes only after 40 s.
+        try (TestCluster cluster = cluster(3, NODE, 2_000)) {
             Leasehold client = cluster.connect();
             RemoteHashMap<Integer, byte[]> map = map(client, 3);
             map.put(0, new byte[0]);

@@ -90,7 +90,7 @@ public final class MapBuilder<K, V> {
     }
 
     /// Has the handle of a replicated structure read through the log. That is as slow as a write, but stays linearizable if a host is
-    /// suspended or its clock runs more than 1 % fast or slow.
+    /// suspended or its clock runs more than 10 % fast or slow.
     public MapBuilder<K, V> readsThroughLog() {
         replication = replication.throughLog();
         return this;

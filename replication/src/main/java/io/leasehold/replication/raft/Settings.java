@@ -49,7 +49,7 @@ final class Settings {
     /// on slow disks would never get them.
     static void hurry(RaftProperties properties, Timeouts timeouts, boolean isHurried) {
         Rpc.setFirstElectionTimeoutMin(properties, of(HURRIED_MIN));
-        Rpc.setFirstElectionTimeoutMax(properties, of(isHurried ? HURRIED_MAX : timeouts.electionMax().multipliedBy(2)));
+        Rpc.setFirstElectionTimeoutMax(properties, of(isHurried ? HURRIED_MAX : timeouts.electionMax()));
     }
 
     private static void setLog(RaftProperties properties) {
