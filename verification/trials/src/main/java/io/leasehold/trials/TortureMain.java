@@ -9,8 +9,6 @@ import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
-import java.util.logging.Level;
-import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -29,8 +27,6 @@ import picocli.CommandLine.Spec;
                 "2:the command line is wrong"})
 final class TortureMain implements Callable<Integer> {
     private static final Duration REDELIVERY_TIMEOUT = Duration.ofSeconds(20);
-    // The JDK forgets the level of a logger that nobody refers to.
-    private static final Logger CLIENT_LOG = Logger.getLogger("io.leasehold");
 
     @Option(names = "--rounds", paramLabel = "N", description = "how many processes are struck (default: ${DEFAULT-VALUE})",
             defaultValue = "200")
@@ -115,8 +111,6 @@ final class TortureMain implements Callable<Integer> {
         } catch (IllegalArgumentException e) {
             throw new CommandLine.ParameterException(spec.commandLine(), "--" + e.getMessage());
         }
-        // Each client would report each connection that it loses and regains.
-        CLIENT_LOG.setLevel(Level.SEVERE);
         PrintWriter out = spec.commandLine().getOut();
         Report report = ReplicatedTorture.run(plan, line -> {
             out.println(line);

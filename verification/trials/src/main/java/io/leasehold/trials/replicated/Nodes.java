@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
 final class Nodes implements AutoCloseable {
     /// Only a hang takes this long.
     static final Duration HANG = Duration.ofSeconds(60);
-    static final SessionOptions TCP = SessionOptions.defaults().withDevice(DeviceOptions.soft().withLinks(Link.TCP));
+    static final SessionOptions TCP = overTcp(SessionOptions.defaults());
     /// Asking more often takes processor time from a node that starts.
     private static final Duration POLL = Duration.ofMillis(50);
     /// The group of the structures that lie on [#all()].
@@ -73,6 +73,12 @@ final class Nodes implements AutoCloseable {
             disks.add(new Disk(root.resolve("disk-" + node)));
         }
         network = new Network(count);
+    }
+
+    /// With little scratch memory, because a client clears it each time that it tries to reach a node that is down.
+    private static SessionOptions overTcp(SessionOptions usual) {
+        return new SessionOptions(DeviceOptions.soft().withLinks(Link.TCP), usual.principal(), usual.spareQueuePairs(), usual.depth(),
+                256 << 10, usual.connectTimeout(), usual.requestTimeout(), usual.drift(), usual.clock());
     }
 
     /// Makes [#disk] take effect, which needs Linux and gcc. No node may have started yet.

@@ -11,7 +11,7 @@ final class PowerLosses {
     /// One disk in so many keeps nothing that was not synced.
     private static final int TOTAL_LOSS_ODDS = 3;
     private static final int SYNCS_SPARED_MAX = 12;
-    private static final int RESETS = 4;
+    private static final int RESETS = 3;
     /// Time for the leader to connect again and repeat its append, but not to miss its majority.
     private static final Duration BETWEEN_RESETS = Duration.ofMillis(200);
 

@@ -14,12 +14,16 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
+import java.util.logging.Level;
+import java.util.logging.Logger;
 import java.util.stream.Stream;
 
 /// Strikes a durable cluster once in each round while clients work, and checks after each what they were told. The first failure ends it.
 public final class ReplicatedTorture {
     private static final int OPERATIONS_BEFORE_MAX = 6;
     private static final int ROUNDS_WORTH_A_CACHE = 15;
+    // The JDK forgets the level of a logger that nobody refers to.
+    private static final Logger CLIENT_LOG = Logger.getLogger("io.leasehold");
 
     private final Plan plan;
     private final Consumer<String> progress;
@@ -56,6 +60,8 @@ public final class ReplicatedTorture {
     ///
     /// @param progress gets a line for each round
     public static Report run(Plan plan, Consumer<String> progress) throws IOException, InterruptedException {
+        // Each client would report each connection that it loses and regains.
+        CLIENT_LOG.setLevel(Level.SEVERE);
         ReplicatedTorture torture = new ReplicatedTorture(plan, progress);
         Path root = Files.createTempDirectory("leasehold-torture");
         try (Nodes nodes = new Nodes(root, plan.replicas(), plan.mutant(), 1)) {

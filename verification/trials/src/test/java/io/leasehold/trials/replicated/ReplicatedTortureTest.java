@@ -56,6 +56,7 @@ final class ReplicatedTortureTest {
     @CsvSource({"NO_COMPOSED_APPENDS, POWER_LOST_AFTER_RESET", "NO_LOG_SYNC, POWER_LOST", "NO_DIRECTORY_SYNC, POWER_LOST"})
     void aPowerLossExposesAMutant(Mutant mutant, Strike strike) throws Exception {
         Report report = run(MUTANT_ROUNDS_MAX, mutant, Set.of(strike));
+        System.err.println(mutant + " " + String.valueOf(report.failure).lines().limit(2).toList());
         assertThat(report.failure).as("%s", report).containsPattern(LOSS);
     }
 
