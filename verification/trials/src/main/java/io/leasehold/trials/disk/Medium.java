@@ -11,6 +11,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
@@ -25,6 +26,7 @@ import java.util.stream.Stream;
 /// record/images/INODE    a file as of its last sync; without one it is empty
 /// record/names/INODE     a directory's lines: `names/fINODE NAME/dINODE NAME/.` is a version, and `synced/POSITION/.` says that the
 ///                        version at that byte is durable; without one it is empty. A kill may leave a line without its end.
+///                        `moved/INODE/POSITION/.` precedes a rename into another directory, which has that version until then.
 /// ```
 public final class Medium {
     private static final String END = "/.";
@@ -39,6 +41,21 @@ public final class Medium {
         static Entry parse(String text) {
             int space = text.indexOf(' ');
             return new Entry(text.startsWith("d"), text.substring(1, space), text.substring(space + 1));
+        }
+    }
+
+    private record Move(int position, String target, int targetPosition) {
+    }
+
+    /// What may be left of a directory.
+    ///
+    /// @param versions by their positions, from the durable one on
+    private record History(NavigableMap<Integer, List<Entry>> versions, List<Move> moves) {
+        /// Keeps the latest version in any case, and returns whether it has dropped one.
+        boolean dropBefore(int position) {
+            int count = versions.size();
+            versions.headMap(Math.min(position, versions.lastKey())).clear();
+            return versions.size() < count;
         }
     }
 
@@ -82,15 +99,37 @@ public final class Medium {
         String root = inode(files);
         delete(home.resolve("before"));
         Files.move(files, home.resolve("before"));
-        restore(root, files, loss);
+        Map<String, History> histories = new TreeMap<>();
+        for (Path directory : MoreFiles.listFiles(names)) {
+            histories.put(directory.getFileName().toString(), history(directory.getFileName().toString()));
+        }
+        histories.values().forEach(history -> history.dropBefore(loss.names(List.copyOf(history.versions.keySet()))));
+        completeMoves(histories);
+        restore(root, files, histories, loss);
         syncAll();
     }
 
-    private void restore(String directory, Path target, Loss loss) throws IOException {
+    /// A rename is atomic, so what has left one directory has reached the other.
+    private static void completeMoves(Map<String, History> histories) {
+        for (boolean hasChanged = true; hasChanged; ) {
+            hasChanged = false;
+            for (History source : histories.values()) {
+                for (Move move : source.moves) {
+                    History target = histories.get(move.target);
+                    if (target != null && move.position < source.versions.firstKey()) {
+                        hasChanged |= target.dropBefore(move.targetPosition + 1);
+                    }
+                }
+            }
+        }
+    }
+
+    private void restore(String directory, Path target, Map<String, History> histories, Loss loss) throws IOException {
         Files.createDirectory(target);
-        for (Entry entry : loss.names(versions(directory))) {
+        History history = histories.get(directory);
+        for (Entry entry : history == null ? List.<Entry>of() : history.versions.firstEntry().getValue()) {
             if (entry.isDirectory) {
-                restore(entry.inode, target.resolve(entry.name), loss);
+                restore(entry.inode, target.resolve(entry.name), histories, loss);
             } else {
                 byte[] written = Files.readAllBytes(pins.resolve(entry.inode));
                 Files.write(target.resolve(entry.name), loss.contents(readIfThere(images.resolve(entry.inode)), written));
@@ -108,7 +147,8 @@ public final class Medium {
             }
         }
         for (Path directory : MoreFiles.listFiles(names)) {
-            versions(directory.getFileName().toString()).forEach(version -> version.forEach(entry -> deleted.remove(entry.inode)));
+            history(directory.getFileName().toString()).versions.values()
+                    .forEach(version -> version.forEach(entry -> deleted.remove(entry.inode)));
         }
         for (String inode : deleted) {
             for (Path part : List.of(images, names, pins)) {
@@ -117,22 +157,28 @@ public final class Medium {
         }
     }
 
-    /// The different versions of a directory, from the durable one on.
-    private List<List<Entry>> versions(String directory) throws IOException {
-        NavigableMap<Integer, List<Entry>> versions = new TreeMap<>();
-        versions.put(0, List.of());
+    private History history(String directory) throws IOException {
+        NavigableMap<Integer, List<Entry>> versions = new TreeMap<>(Map.of(0, List.of()));
+        List<Move> moves = new ArrayList<>();
         int durable = 0;
         int position = 0;
         for (String line : Splitter.on('\n').split(new String(readIfThere(names.resolve(directory)), StandardCharsets.ISO_8859_1))) {
             List<String> fields = Splitter.on('/').splitToList(line);
-            if (line.endsWith(END) && fields.getFirst().equals("synced")) {
-                durable = Math.max(durable, Integer.parseInt(fields.get(1)));
-            } else if (line.endsWith(END)) {
-                versions.put(position, fields.subList(1, fields.size() - 1).stream().sorted().map(Entry::parse).toList());
+            switch (line.endsWith(END) ? fields.getFirst() : "") {
+                case "names" -> versions.put(position, fields.subList(1, fields.size() - 1).stream().sorted().map(Entry::parse).toList());
+                case "synced" -> durable = Math.max(durable, Integer.parseInt(fields.get(1)));
+                case "moved" -> moves.add(new Move(position, fields.get(1), Integer.parseInt(fields.get(2))));
+                default -> { }
             }
             position += line.length() + 1;
         }
-        return versions.tailMap(durable, true).values().stream().distinct().toList();
+        NavigableMap<Integer, List<Entry>> changes = new TreeMap<>();
+        versions.tailMap(durable, true).forEach((at, version) -> {
+            if (changes.isEmpty() || !changes.lastEntry().getValue().equals(version)) {
+                changes.put(at, version);
+            }
+        });
+        return new History(changes, moves);
     }
 
     private void noteNames(Path directory) throws IOException {

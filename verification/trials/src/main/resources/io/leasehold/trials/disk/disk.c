@@ -251,10 +251,15 @@ static bool find_parent(int directory, const char *name, char parent[PATH_MAX]) 
 
 int rename(const char *from, const char *to) {
     char source[PATH_MAX], target[PATH_MAX];
+    struct stat left, entered;
     if (!find_parent(AT_FDCWD, from, source) || !find_parent(AT_FDCWD, to, target)) return renameat(AT_FDCWD, from, AT_FDCWD, to);
     pthread_mutex_lock(&naming);
     note_names(source);
-    note_names(target);
+    off_t version = note_names(target);
+    if (stat(source, &left) == 0 && stat(target, &entered) == 0 && left.st_ino != entered.st_ino) {
+        snprintf(source, sizeof source, "moved/%ju/%jd", (uintmax_t) entered.st_ino, (intmax_t) version);
+        append(left.st_ino, source);
+    }
     int result = renameat(AT_FDCWD, from, AT_FDCWD, to), error = errno;
     note_names(target);
     pthread_mutex_unlock(&naming);

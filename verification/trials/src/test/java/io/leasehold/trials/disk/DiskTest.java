@@ -211,6 +211,13 @@ final class DiskTest {
     }
 
     @Test
+    void aFileThatHasLeftOneDirectoryIsInTheOther() throws Exception {
+        run("mkdir a", "mkdir b", "mkdir c", "put a/f 1", "sync a/f", "sync a", "sync .", "move a/f b/f", "move b/f c/f", "put c/g 2",
+                "sync b");
+        assertThat(after(Loss.TOTAL)).isEqualTo(Map.of("a", "/", "b", "/", "c", "/", "a/f", "1", "c/f", "1"));
+    }
+
+    @Test
     void aKillLosesNothing_butMakesNothingDurable() throws Exception {
         run("put a 1", "put b 2", "sync .");
         beginToHang("sync a");
