@@ -29,7 +29,7 @@ public final class ReplicatedTorture {
     private final Consumer<String> progress;
     private final Report report;
     private final SplittableRandom random;
-    /// The strikes to come. Each kind occurs once, and then the quick ones once more.
+    /// The strikes to come. Each kind occurs once, and then the quick ones twice more.
     private final List<Strike> deck = new ArrayList<>();
     private String stage = "the start";
 
@@ -115,7 +115,7 @@ public final class ReplicatedTorture {
     private Strike draw() {
         if (deck.isEmpty()) {
             deal(plan.strikes().stream());
-            deal(plan.strikes().stream().filter(Strike::isQuick));
+            deal(plan.strikes().stream().filter(Strike::isQuick).flatMap(quick -> Stream.of(quick, quick)));
         }
         return deck.removeFirst();
     }
