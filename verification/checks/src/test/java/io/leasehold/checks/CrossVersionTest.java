@@ -40,7 +40,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /// Runs a released and a current client together, on released and on current nodes.
 // An interrupt does not end a read from a child process, so the timeout needs a thread of its own.
-@Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Timeout(value = 180, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 final class CrossVersionTest {
     static Stream<Arguments> deployments() {
         Stream<Arguments> all = Stream.of(Release.values()).flatMap(release -> Stream.of(Link.TCP, Link.SHARED_MEMORY).flatMap(link -> {
@@ -89,6 +89,7 @@ final class CrossVersionTest {
     @ParameterizedTest(name = "over {0} with {1} nodes")
     @CsvSource({"TCP, 3", "SHARED_MEMORY, 3", "SHARED_MEMORY, 1"})
     @Tag("long")
+    @Timeout(value = 900, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
     void anUpgradedNodeCatchesUpFromSnapshots_andLeads(Link link, int size, @TempDir Path directory) throws Exception {
         upgrade(directory, link, size, true);
     }

@@ -2,6 +2,7 @@ package io.leasehold.checks;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.collect.Sets;
 import java.io.IOException;
 import java.nio.file.FileSystem;
 import java.nio.file.Files;
@@ -62,7 +63,7 @@ final class ReleasedApiTest {
         try (FileSystem tree = release.sources()) {
             Set<String> released = Commands.of(tree.getPath("/"), Project.withLibraries(release.jar()));
             assertThat(released).contains("top", "top --json 0", "node --memory", "demo --kill-consumer", "bin/leasehold torture");
-            assertThat(Commands.of(Project.ROOT, Project.CLASS_PATH)).containsAll(released);
+            assertThat(Sets.difference(released, Commands.of(Project.ROOT, Project.CLASS_PATH))).as("what is gone").isEmpty();
         }
     }
 
