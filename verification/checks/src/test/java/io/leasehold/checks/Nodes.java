@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.rdma.EndpointAddress;
+import io.leasehold.testsupport.Jvm;
 import io.leasehold.testsupport.Ports;
 import io.leasehold.trials.Child;
 import java.io.BufferedReader;
@@ -76,7 +77,8 @@ final class Nodes implements AutoCloseable {
     private void launch(int node, Version version) throws IOException {
         List<Object> arguments = new ArrayList<>(options.apply(node));
         arguments.addAll(List.of("--memory", "192m", "--node", node, "--until-stdin-closes"));
-        processes.put(node, Child.start(version.classPath(), "io.leasehold.lease.NodeMain", arguments.toArray()));
+        Jvm jvm = Jvm.of("io.leasehold.lease.NodeMain").classPath(version.classPath()).arguments(arguments);
+        processes.put(node, Child.start(jvm, Map.of()));
     }
 
     private void awaitListening(int node) throws IOException {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.Link;
+import io.leasehold.testsupport.Jvm;
 import io.leasehold.trials.Child;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -14,7 +15,6 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 
 /// A [Client] or [DurableClient] that is compiled against a release and runs on it, in a process of its own.
 final class ReleasedClient implements AutoCloseable {
@@ -32,8 +32,8 @@ final class ReleasedClient implements AutoCloseable {
     }
 
     static ReleasedClient of(Release release, Class<?> main, Link link, List<EndpointAddress> nodes) throws IOException {
-        return new ReleasedClient(Child.start(Project.withLibraries(classes(new Program(release, main)), release.jar()), main.getName(),
-                Stream.concat(Stream.of(link), nodes.stream()).toArray()));
+        String classPath = Project.withLibraries(classes(new Program(release, main)), release.jar());
+        return new ReleasedClient(Child.start(Jvm.of(main).classPath(classPath).arguments(link.name()).arguments(nodes), Map.of()));
     }
 
     private static synchronized Path classes(Program program) throws IOException {
