@@ -112,7 +112,8 @@ final class Inbox {
         if (reply.getResult() == AppendEntriesReplyProto.AppendResult.SUCCESS) {
             replica.promises().keepTerm(request.getLeaderTerm());
             if (request.getEntriesCount() > 0) {
-                replica.promises().afterAppend(TermIndex.valueOf(request.getEntriesList().getLast()), division.getRaftLog().getFlushIndex());
+                TermIndex last = TermIndex.valueOf(request.getEntriesList().getLast());
+                replica.promises().afterAppend(last, division.getRaftLog().getFlushIndex());
             }
             replica.snapshots().discardPieces();
         }

@@ -68,8 +68,9 @@ final class InboxTest {
         data = DataDirectory.open(root, 0, random);
         data.update(identity -> identity.asFounder(List.of(0, 1, 2)));
         groups = new Groups(data, new Peers(Peers.Seeds.of(client.session()), System::nanoTime),
-                new Surroundings(new Tables(client.session(), random, _ -> { }), ObjectHost.load(), System::nanoTime, InstantSource.system(),
-                        random, _ -> 0, new Timeouts(Duration.ofSeconds(30)), () -> 700, () -> Condition.WELL, failure::complete));
+                new Surroundings(new Tables(client.session(), random, _ -> { }), ObjectHost.load(), System::nanoTime,
+                        InstantSource.system(), random, _ -> 0, new Timeouts(Duration.ofSeconds(30)), () -> 700, () -> Condition.WELL,
+                        failure::complete));
         groups.ensure(GROUP, IntStream.range(0, 3).mapToObj(node -> new Layout.Member(node, 0, "", 0, false)).toList());
     }
 
@@ -166,7 +167,7 @@ final class InboxTest {
                 .setCandidateTerm(7).build()).join()).getServerReply().getSuccess()).isTrue();
         groups.close();
         Files.writeString(file("current/raft-meta"), before);
-        assertThatThrownBy(this::checkAtNextStart).hasMessageContaining("raft-meta is stale").hasMessageContaining("term 7 and voted for n2");
+        assertThatThrownBy(this::checkAtNextStart).hasMessageContainingAll("raft-meta is stale", "term 7 and voted for n2");
     }
 
     private void sendPiece(String attempt, boolean isLast) {
