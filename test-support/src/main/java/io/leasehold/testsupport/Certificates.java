@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 
 /// A certificate authority that `openssl` runs, so that tests and benchmarks read the same PEM files as users do.
 public final class Certificates {
@@ -33,7 +34,7 @@ public final class Certificates {
 
     private Certificates(Pair own) throws IOException {
         isIntermediate = true;
-        directory = own.certificate().getParent();
+        directory = Objects.requireNonNull(own.certificate().getParent());
         Files.copy(own.certificate(), directory.resolve("ca.pem"));
         Files.copy(own.key(), directory.resolve("ca.key"));
     }
