@@ -51,7 +51,7 @@ final class Inbox {
         }
         CompletableFuture<? extends MessageLite> reply = switch (call.method()) {
             case Transport.VOTE -> CompletableFuture.completedFuture(vote(RequestVoteRequestProto.parseFrom(call.message())));
-            case Transport.APPEND -> append(AppendEntriesRequestProto.parseFrom(call.message()));
+            case Transport.APPEND -> append(Transport.limitCommit(AppendEntriesRequestProto.parseFrom(call.message())));
             case Transport.SNAPSHOT -> CompletableFuture.completedFuture(install(InstallSnapshotRequestProto.parseFrom(call.message())));
             case Transport.ELECT -> CompletableFuture.completedFuture(campaign(StartLeaderElectionRequestProto.parseFrom(call.message())));
             default -> throw Decoder.unknown("Raft method", call.method());

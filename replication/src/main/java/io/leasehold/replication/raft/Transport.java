@@ -28,6 +28,7 @@ import org.apache.ratis.rpc.RpcType;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServerRpc;
 import org.apache.ratis.server.ServerFactory;
+import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.thirdparty.com.google.protobuf.MessageLite;
 import org.jspecify.annotations.Nullable;
 
@@ -142,7 +143,18 @@ public final class Transport implements RaftServerRpc {
     @Override
     public AppendEntriesReplyProto appendEntries(AppendEntriesRequestProto request) throws IOException {
         return AppendEntriesReplyProto.parseFrom(
-                send(APPEND, request.getServerRequest(), request.getLeaderTerm(), request, node.timeouts().append()));
+                send(APPEND, request.getServerRequest(), request.getLeaderTerm(), limitCommit(request), node.timeouts().append()));
+    }
+
+    /// A follower may commit only what an append has matched with the leader's log. If the append names no previous entry, Ratis counts
+    /// one more (`ServerImplUtils.effectiveCommitIndex`). The follower would commit a deposed leader's entry, and then refuse the right one
+    /// for ever. Both sides apply the limit, since the other may run a release without it.
+    static AppendEntriesRequestProto limitCommit(AppendEntriesRequestProto request) {
+        if (request.hasPreviousLog()) {
+            return request;
+        }
+        long matched = request.getEntriesCount() == 0 ? RaftLog.INVALID_LOG_INDEX : request.getEntriesList().getLast().getIndex();
+        return request.toBuilder().setLeaderCommit(Math.min(request.getLeaderCommit(), matched)).build();
     }
 
     @Override
