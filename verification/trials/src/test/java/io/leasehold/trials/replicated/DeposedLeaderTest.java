@@ -12,6 +12,7 @@ import io.leasehold.structures.internal.map.ReplicaReader;
 import io.leasehold.structures.internal.replicated.ClusterClient;
 import io.leasehold.structures.internal.replicated.Peers;
 import io.leasehold.structures.internal.replicated.protocol.Place;
+import io.leasehold.testkit.Await;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Objects;
@@ -40,7 +41,8 @@ final class DeposedLeaderTest {
 
     /// The map's own one-sided reader, but with authorities timed by `clock`. It gives the key's row, which ends with the value.
     private static Supplier<String> readerOn(Nodes nodes, LongSupplier clock) {
-        Peers peers = new Peers(Peers.Seeds.of(nodes.connect(Nodes.TCP).session()), System::nanoTime);
+        Peers peers = new Peers(Peers.Seeds.of(nodes.connect(Nodes.TCP.withTimeouts(Nodes.TCP.connectTimeout(), Nodes.HANG)).session()),
+                System::nanoTime);
         ReplicaReader reader = new ReplicaReader(new ClusterClient(peers, Nodes.HANG, clock, new Random(0)), new Place(1, 0),
                 "map", MapOptions.defaults(), AccessPath.ONE_SIDED, true);
         RemoteHashMap<String, String> fallback = open(nodes);
@@ -66,14 +68,20 @@ final class DeposedLeaderTest {
             // The witness breaks the assumption about clocks: its authority never ends, so it returns whatever the old copy has.
             var witness = readerOn(nodes, () -> Math.min(System.nanoTime(), stoppedNanos.get()));
             writer.put(KEY, "old");
-            int leader = nodes.awaitWhole();
+            // Any other leader would hand the group to node 0 at some moment of the test.
+            int leader = 0;
+            nodes.awaitMembers("node 0 leads", list -> Nodes.leader(list) == leader);
+            nodes.awaitWhole();
             assertThat(reader.get(KEY)).isEqualTo("old");
             stoppedNanos.set(System.nanoTime());
             assertThat(witness.get()).endsWith("old");
 
             CompletableFuture<?> request = stall(nodes, leader);
             nodes.network().isolate(leader, false);
-            writer.put(KEY, "new");
+            CompletableFuture<?> write = CompletableFuture.runAsync(() -> writer.put(KEY, "new"), Thread::startVirtualThread);
+            // An idle reader gives its leases back, and the stalled node would grant it no others.
+            Await.until(Nodes.HANG, "the write has ended", () -> !witness.get().isEmpty() && write.isDone());
+            write.join();
 
             assertThat(reader.get(KEY)).isEqualTo("new");
             assertThat(witness.get()).as("what the NIC of the deposed leader still serves").endsWith("old");
