@@ -166,7 +166,7 @@ public final class ReplicationNode implements DurableNode {
             admission.requireOwnCluster();
             groups = new Groups(data, others, surroundings);
         }
-        Watchdog watchdog = new Watchdog(data, () -> groups, health, timeouts, options.clock(), this::fail);
+        Watchdog watchdog = new Watchdog(data, () -> Optional.ofNullable(groups), health, timeouts, options.clock(), this::fail);
         watchdog.start(this::isControlThreadResponding);
         closers.push(watchdog::close);
         Thread keeper = Thread.ofPlatform().daemon().name("leasehold-keeper-" + self)

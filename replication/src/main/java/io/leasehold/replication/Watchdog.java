@@ -6,6 +6,7 @@ import io.leasehold.replication.raft.Timeouts;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -13,7 +14,6 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.apache.ratis.util.function.CheckedRunnable;
-import org.jspecify.annotations.Nullable;
 
 /// The threads that watch a node for its [Health]. Each probe may hang, so it has a thread of its own, and the one that judges waits for
 /// nothing. Thread-safe.
@@ -26,7 +26,7 @@ final class Watchdog implements AutoCloseable {
     private static final int SCRUB_PAUSES = 200;
 
     private final DataDirectory data;
-    private final Supplier<@Nullable Groups> groups;
+    private final Supplier<Optional<Groups>> groups;
     private final Health health;
     private final Timeouts timeouts;
     private final LongSupplier clock;
@@ -34,7 +34,7 @@ final class Watchdog implements AutoCloseable {
     private final CountDownLatch closed = new CountDownLatch(1);
     private long syncRounds;
 
-    Watchdog(DataDirectory data, Supplier<@Nullable Groups> groups, Health health, Timeouts timeouts, LongSupplier clock,
+    Watchdog(DataDirectory data, Supplier<Optional<Groups>> groups, Health health, Timeouts timeouts, LongSupplier clock,
             Consumer<Throwable> onFailure) {
         this.data = data;
         this.groups = groups;
@@ -46,7 +46,7 @@ final class Watchdog implements AutoCloseable {
 
     /// @param control asks the control thread, and returns whether that has responded
     void start(BooleanSupplier control) {
-        repeat("watchdog", ROUND, 0, () -> health.judge(groups.get() instanceof Groups all ? all.vitals() : List.of()));
+        repeat("watchdog", ROUND, 0, () -> health.judge(groups.get().map(Groups::vitals).orElse(List.of())));
         repeat("control-probe", ROUND.multipliedBy(ROUNDS_PER_PROBE), 0, () -> health.probeControlThread(control));
         repeat("watermarks", ROUND, 0, this::syncWatermarks);
         repeat("scrub", timeouts.election().multipliedBy(ELECTION_TIMEOUTS_PER_SCRUB), SCRUB_PAUSES, this::scrub);
@@ -68,16 +68,13 @@ final class Watchdog implements AutoCloseable {
     }
 
     private void syncWatermarks() {
-        if (groups.get() instanceof Groups all) {
-            all.syncWatermarks(syncRounds++ % ROUNDS_PER_PROBE == 0, health::probeDisk);
-        }
+        boolean isProbe = syncRounds++ % ROUNDS_PER_PROBE == 0;
+        groups.get().ifPresent(all -> all.syncWatermarks(isProbe, health::probeDisk));
     }
 
     private void scrub() throws IOException {
         data.mendIdentity();
-        if (groups.get() instanceof Groups all) {
-            all.scrub();
-        }
+        groups.get().ifPresent(Groups::scrub);
     }
 
     @Override

@@ -112,7 +112,8 @@ final class LostFilesTest {
         Path group = GroupFiles.of(root, 1);
         return Stream.of(group.resolve("sm"), group.resolve("current"), root.resolve("watermarks")).filter(Files::exists)
                 .flatMap(directory -> Stream.of(directory.toFile().list()).filter(name -> name.matches(pattern)).map(directory::resolve))
-                .sorted(Comparator.comparing((Path file) -> file.toString().length()).thenComparing(Path::toString).reversed()).toList();
+                .sorted(Comparator.comparingInt((Path file) -> file.toString().length()).thenComparing(Path::toString).reversed())
+                .toList();
     }
 
     private Path file(String pattern) {
@@ -199,7 +200,7 @@ final class LostFilesTest {
         try (Leasehold client = open(large)) {
             client.map("map", Codec.INT, Codec.BYTES).timeout(LONG).replicas(1).open()
                     .putAll(Maps.toMap(IntStream.range(0, 200).boxed().toList(), _ -> new byte[60 << 10]));
-            Await.until(LONG, "the node knows what it stores", () -> GroupFiles.storedBytes(large, 1) > 200 * 60 << 10);
+            Await.until(LONG, "the node knows what it stores", () -> GroupFiles.storedBytes(large, 1) > 200 * (60 << 10));
         }
         assertThatThrownBy(() -> {
             try (DurableNode node = DurableNode.start(NodeOptions.ofMemory(4 << 20), large, List.of())) {

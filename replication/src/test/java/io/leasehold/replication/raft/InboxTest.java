@@ -140,8 +140,7 @@ final class InboxTest {
     @Test
     void aNewLeadersAppendAtTheSameIndexIsStored_notTakenForARepetition() throws IOException {
         CompletableFuture<byte[]> _ = append(1, "old", "older");
-        CompletableFuture<byte[]> later = CompletableFuture.supplyAsync(() -> append(2, "new"), Thread::startVirtualThread)
-                .thenCompose(response -> response);
+        CompletableFuture<byte[]> later = CompletableFuture.supplyAsync(() -> append(2, "new").join(), Thread::startVirtualThread);
         assertThat(later.copy()).failsWithin(EARLY);
         disk.countDown();
         assertAcknowledged(later);
