@@ -103,6 +103,15 @@ final class FailoverTest {
         assertThat(keys).isExhausted();
     }
 
+    @Test
+    void aClientThatWasIdleThroughARestartListsTheMembersAtOnce() {
+        Leasehold idle = cluster.connect();
+        TestCluster.awaitInSync(idle, GROUP, 0, 1, 2);
+        cluster.restartAll();
+        map.put(0, new byte[0]);
+        assertThat(idle.members().list()).hasSize(3);
+    }
+
     @Tag("long")
     @Test
     void withoutAMajorityCallsFailInTime_andSayWhetherTheyMayHaveHappened() {

@@ -1,6 +1,7 @@
 package io.leasehold.structures;
 
 import com.google.common.base.Preconditions;
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.lease.Cluster;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.Session;
@@ -23,6 +24,8 @@ import java.util.stream.Collectors;
 /// Changing the members needs a majority of them, and the policy's consent to WRITE on the named memory `leasehold/members`.
 public final class Members {
     private static final Duration SUPPORT_TIMEOUT = Duration.ofSeconds(2);
+    private static final long RECONNECT_NANOS = Duration.ofSeconds(2).toNanos();
+    private static final Duration RECONNECT_PAUSE = Duration.ofMillis(100);
 
     private final ClusterClient client;
 
@@ -88,8 +91,20 @@ public final class Members {
 
     /// Asks all members, and lists them by number. This needs no majority: without one, the list is the newest that any member knows.
     ///
-    /// @throws NodeUnavailableException if no member responds, or the cluster has not formed yet
+    /// @throws NodeUnavailableException if no member responds within 2 s, or the cluster has not formed yet
     public List<Member> list() {
+        Peers peers = client.peers();
+        long startNanos = client.clock().getAsLong();
+        Map<Integer, Optional<Answer.Status>> statuses = askAll();
+        // A client that was idle through a restart begins to reconnect only now.
+        while (statuses.values().stream().allMatch(Optional::isEmpty) && client.clock().getAsLong() - startNanos < RECONNECT_NANOS) {
+            Uninterruptibles.sleepUninterruptibly(RECONNECT_PAUSE);
+            statuses = askAll();
+        }
+        return describe(peers, statuses);
+    }
+
+    private Map<Integer, Optional<Answer.Status>> askAll() {
         Peers peers = client.peers();
         Map<Integer, Optional<Answer.Status>> statuses = new HashMap<>();
         // The first responses tell of further members.
@@ -97,6 +112,10 @@ public final class Members {
             statuses.putAll(peers.describeAll(nodes.stream().filter(node -> !statuses.containsKey(node)).toList()));
             statuses.values().stream().flatMap(Optional::stream).forEach(status -> peers.adopt(status.layout()));
         }
+        return statuses;
+    }
+
+    private List<Member> describe(Peers peers, Map<Integer, Optional<Answer.Status>> statuses) {
         if (peers.layout().members().isEmpty()) {
             throw NodeUnavailableException.of("no node that responds knows the members; the cluster forms when most of them run", null);
         }
