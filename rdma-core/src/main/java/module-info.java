@@ -2,6 +2,7 @@ import org.jspecify.annotations.NullMarked;
 
 /// Remote direct memory access: verbs in Java, over a software fabric or libibverbs.
 @NullMarked
+@SuppressWarnings("module") // io.leasehold.lease is built later.
 module io.leasehold.rdma {
     requires java.logging;
     requires java.naming; // the subjects of certificates
@@ -13,6 +14,7 @@ module io.leasehold.rdma {
     exports io.leasehold.rdma;
     exports io.leasehold.rdma.disni;
     exports io.leasehold.rdma.text;
+    exports io.leasehold.rdma.internal.stream to io.leasehold.lease;
 
     uses io.leasehold.rdma.RdmaProvider;
 

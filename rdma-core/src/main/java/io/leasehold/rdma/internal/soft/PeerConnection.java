@@ -1,6 +1,7 @@
 package io.leasehold.rdma.internal.soft;
 
 import io.leasehold.rdma.QueuePairAddress;
+import io.leasehold.rdma.internal.stream.ByteStream;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
@@ -25,6 +26,11 @@ record PeerConnection(SocketChannel channel, @Nullable RingFile rings) implement
     /// @param opening what the peer is to be told before anything else
     RemoteWire wire(WorkQueues own, QueuePairAddress peer, byte[] opening) throws IOException {
         return rings == null ? new TcpWire(own, channel, peer, opening) : new RingWire(own, channel, rings, peer, opening);
+    }
+
+    /// A stream over this connection, which has it from now on.
+    ByteStream stream(Mischief mischief) throws IOException {
+        return rings == null ? new SocketStream(channel, mischief) : new RingStream(channel, rings, mischief);
     }
 
     @Override

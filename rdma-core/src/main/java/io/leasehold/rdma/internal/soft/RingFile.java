@@ -3,6 +3,7 @@ package io.leasehold.rdma.internal.soft;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -151,6 +152,11 @@ public final class RingFile implements AutoCloseable {
     /// The frames that this end receives, for those who do not know whether the file is mapped: it says so.
     MemorySegment incoming() {
         return mapped.asSlice(ring(false) - address, RING_BYTES);
+    }
+
+    /// The ring that this end sends or receives, for a [RingStream].
+    ByteBuffer bytes(boolean sent) {
+        return mapped.asSlice(ring(sent) - address, RING_BYTES).asByteBuffer();
     }
 
     /// Where the frames lie that this end sends, or receives.

@@ -22,6 +22,8 @@ import io.leasehold.rdma.Tls;
 import io.leasehold.rdma.internal.AsyncEvents;
 import io.leasehold.rdma.internal.DeviceThreads;
 import io.leasehold.rdma.internal.NicClock;
+import io.leasehold.rdma.internal.stream.ByteStream;
+import io.leasehold.rdma.internal.stream.SoftwareDevice;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.security.SecureRandom;
@@ -40,7 +42,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// A software NIC: it owns the keys, the queue pairs and the threads, and counts them.
-final class SoftDevice implements RdmaDevice {
+final class SoftDevice implements RdmaDevice, SoftwareDevice {
     /// The longest transfer, 1 GiB.
     static final int MAX_MESSAGE_BYTES = 1 << 30;
     private static final String CLOSED = "the device was closed";
@@ -76,6 +78,7 @@ final class SoftDevice implements RdmaDevice {
     private final AtomicInteger boundWindows = new AtomicInteger();
     private final AtomicInteger queuePairCount = new AtomicInteger();
     private final AtomicInteger madeQueuePairs = new AtomicInteger();
+    private final AtomicInteger madeStreams = new AtomicInteger();
     private final AtomicInteger lastNumber = new AtomicInteger();
     private final ReentrantLock portLock = new ReentrantLock();
     private @Nullable TcpPort port;
@@ -480,11 +483,23 @@ final class SoftDevice implements RdmaDevice {
                 "connecting to " + remote + ": no link of " + options.links() + " reaches it");
     }
 
+    @Override
+    public ByteStream connectStream(EndpointAddress remote, byte[] privateData, Duration timeout) {
+        demandOpen();
+        checkPrivateData(privateData);
+        return new TcpDialler(this, remote).stream(privateData, timeout);
+    }
+
+    /// Streams count downwards, so that they leave the decisions about queue pairs as they are.
+    Mischief newStreamMischief() {
+        return new Mischief(hostility(), madeStreams.decrementAndGet(), Mischief.OF_REQUESTS);
+    }
+
     private static byte[] dial(SoftQueuePair queuePair, EndpointAddress remote, byte[] privateData, Duration timeout) {
-        var dialler = new TcpDialler(queuePair, remote);
+        var dialler = new TcpDialler(queuePair.device(), remote);
         queuePair.startConnecting(dialler);
         try {
-            return dialler.request(privateData, timeout);
+            return dialler.request(queuePair, privateData, timeout);
         } catch (RdmaException e) {
             queuePair.failConnecting(dialler);
             throw e;
@@ -526,7 +541,7 @@ final class SoftDevice implements RdmaDevice {
         } else if (dialledLinks() != 0 && endpoint.port() != 0) {
             int order = Long.compareUnsigned(id, endpoint.device());
             if (order < 0) {
-                threads.startVirtual("leasehold-nic-attach", () -> new TcpDialler(queuePair, endpoint).attach(remote));
+                threads.startVirtual("leasehold-nic-attach", () -> new TcpDialler(this, endpoint).attach(queuePair, remote));
             }
         } else {
             queuePair.linkProblem("no link of " + options.links() + " reaches it");

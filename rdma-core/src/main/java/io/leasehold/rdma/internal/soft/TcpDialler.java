@@ -5,6 +5,7 @@ import io.leasehold.rdma.QueuePairAddress;
 import io.leasehold.rdma.RdmaError;
 import io.leasehold.rdma.RdmaException;
 import io.leasehold.rdma.internal.NicClock;
+import io.leasehold.rdma.internal.stream.ByteStream;
 import io.leasehold.rdma.internal.tls.Handshake;
 import io.leasehold.rdma.internal.tls.TlsChannel;
 import java.io.IOException;
@@ -20,14 +21,14 @@ import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLHandshakeException;
 import org.jspecify.annotations.Nullable;
 
-/// Opens a TCP connection for one queue pair, and gives up when told or in time.
+/// Opens a TCP connection for one queue pair or stream, and gives up when told or in time.
 final class TcpDialler implements PendingConnection {
     private static final System.Logger LOG = System.getLogger(TcpDialler.class.getName());
     private static final Duration ATTACH_PATIENCE = Duration.ofSeconds(5);
     private static final int RETRY_MIN_MILLIS = 20;
     private static final int RETRY_MAX_MILLIS = 1000;
 
-    private final SoftQueuePair queuePair;
+    private final SoftDevice device;
     private final EndpointAddress remote;
     private final long startNanos = NicClock.nanos();
     private volatile @Nullable SocketChannel channel;
@@ -35,19 +36,19 @@ final class TcpDialler implements PendingConnection {
     private volatile @Nullable String cancelled;
     private String phase = "connect";
 
-    TcpDialler(SoftQueuePair queuePair, EndpointAddress remote) {
-        this.queuePair = queuePair;
+    TcpDialler(SoftDevice device, EndpointAddress remote) {
+        this.device = device;
         this.remote = remote;
     }
 
     /// Asks the listener at the address, and brings the queue pair up.
     ///
     /// @return the private data of the answer
-    byte[] request(byte[] privateData, Duration timeout) {
+    byte[] request(SoftQueuePair queuePair, byte[] privateData, Duration timeout) {
         long deadline = NicClock.deadline(timeout);
         boolean up = false;
         try {
-            Answer answer = dial(hello(Hello.REQUEST, timeout, 0, privateData), deadline);
+            Answer answer = dial(hello(queuePair.identity(), Hello.REQUEST, timeout, 0, privateData), deadline);
             var peer = new QueuePairAddress(new EndpointAddress(SoftProvider.NAME, remote.host(), remote.port(), answer.device()),
                     answer.number());
             phase = "bring up";
@@ -68,14 +69,30 @@ final class TcpDialler implements PendingConnection {
         }
     }
 
+    /// Asks the listener at the address for a stream.
+    ByteStream stream(byte[] privateData, Duration timeout) {
+        ByteStream stream = null;
+        try {
+            dial(hello(new QueuePairAddress(device.identity(), 0), Hello.REQUEST, timeout, 0, privateData), NicClock.deadline(timeout));
+            stream = opened().stream(device.newStreamMischief());
+            return stream;
+        } catch (IOException | UnresolvedAddressException e) {
+            throw failure(e);
+        } finally {
+            if (stream == null) {
+                closeAll();
+            }
+        }
+    }
+
     /// Joins the queue pair to the one that waits for it, the raw way; tries until that succeeds or the queue pair waits no more.
     /// Runs on a thread of its own.
-    void attach(QueuePairAddress target) {
+    void attach(SoftQueuePair queuePair, QueuePairAddress target) {
         int retryMillis = RETRY_MIN_MILLIS;
         while (queuePair.awaits(target)) {
             try {
                 // The acceptor is to give up first: its answer says why.
-                dial(hello(Hello.ATTACH, ATTACH_PATIENCE, target.number(), new byte[0]),
+                dial(hello(queuePair.identity(), Hello.ATTACH, ATTACH_PATIENCE, target.number(), new byte[0]),
                         NicClock.deadline(ATTACH_PATIENCE.multipliedBy(2)));
                 RemoteWire wire = opened().wire(queuePair.queues(), target, new byte[0]);
                 if (queuePair.linkUp(wire)) {
@@ -98,9 +115,9 @@ final class TcpDialler implements PendingConnection {
         }
     }
 
-    private Hello hello(int kind, Duration patience, int targetNumber, byte[] privateData) {
+    private Hello hello(QueuePairAddress source, int kind, Duration patience, int targetNumber, byte[] privateData) {
         int millis = Math.clamp(NicClock.nanosOf(patience) / 1_000_000, 1, Integer.MAX_VALUE);
-        return new Hello(kind, device().dialledLinks(), millis, queuePair.identity(), remote.device(), targetNumber, privateData);
+        return new Hello(kind, device.dialledLinks(), millis, source, remote.device(), targetNumber, privateData);
     }
 
     private Answer dial(Hello hello, long deadline) throws IOException {
@@ -112,9 +129,9 @@ final class TcpDialler implements PendingConnection {
         opening.setOption(StandardSocketOptions.TCP_NODELAY, true);
         phase = "connect";
         opening.socket().connect(new InetSocketAddress(remote.host(), remote.port()), millisUntil(deadline));
-        if (device().tls().isEnabled()) {
+        if (device.tls().isEnabled()) {
             phase = "TLS";
-            opening = new TlsChannel(opening, Handshake.dial(device().tls(), opening.socket(), remote.host(), remote.port(), deadline));
+            opening = new TlsChannel(opening, Handshake.dial(device.tls(), opening.socket(), remote.host(), remote.port(), deadline));
             channel = opening;
         }
         phase = "hello";
@@ -152,15 +169,11 @@ final class TcpDialler implements PendingConnection {
     }
 
     private @Nullable RingFile share(SocketChannel opening, String name) throws IOException {
-        RingDirectory directory = device().ringDirectory();
+        RingDirectory directory = device.ringDirectory();
         if (directory == null) {
             throw new ProtocolViolation("an offer of shared memory that nobody asked for");
         }
         return PeerConnection.take(opening, directory, name);
-    }
-
-    private SoftDevice device() {
-        return queuePair.device();
     }
 
     private PeerConnection opened() throws ClosedChannelException {

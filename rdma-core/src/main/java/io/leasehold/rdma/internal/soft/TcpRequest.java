@@ -1,10 +1,11 @@
 package io.leasehold.rdma.internal.soft;
 
-import io.leasehold.rdma.ConnectionRequest;
 import io.leasehold.rdma.QueuePair;
 import io.leasehold.rdma.QueuePairAddress;
 import io.leasehold.rdma.RdmaError;
 import io.leasehold.rdma.RdmaException;
+import io.leasehold.rdma.internal.stream.ByteStream;
+import io.leasehold.rdma.internal.stream.StreamRequest;
 import io.leasehold.rdma.internal.tls.TlsChannel;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -15,7 +16,7 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /// A connection request from another process: an open connection whose dialler waits for an [Answer].
-final class TcpRequest implements ConnectionRequest, PendingConnection {
+final class TcpRequest implements StreamRequest, PendingConnection {
     private static final System.Logger LOG = System.getLogger(TcpRequest.class.getName());
 
     private final SoftDevice device;
@@ -89,6 +90,22 @@ final class TcpRequest implements ConnectionRequest, PendingConnection {
             throw new RdmaException(RdmaError.INVALID_STATE, "accept: queue pair " + acceptor.number() + " was closed or failed");
         }
         wire.start();
+    }
+
+    @Override
+    public ByteStream acceptStream() {
+        if (!take()) {
+            throw new RdmaException(RdmaError.INVALID_STATE,
+                    "accept: the request of " + remote() + " was answered already, or not within its patience");
+        }
+        try {
+            // The answer fits the empty send buffer of a new connection.
+            connection.channel().write(ByteBuffer.wrap(Answer.accepting(device.id(), 0, connection.link(), new byte[0]).encode()));
+            return connection.stream(device.newStreamMischief());
+        } catch (IOException e) {
+            close();
+            throw new RdmaException(RdmaError.UNREACHABLE, "accept: the connection to " + remote() + " broke: " + e.getMessage(), e);
+        }
     }
 
     @Override
