@@ -2,6 +2,7 @@ import org.jspecify.annotations.NullMarked;
 
 /// Leases: rights to remote memory that end by themselves.
 @NullMarked
+@SuppressWarnings("module") // io.leasehold.structures is built later.
 module io.leasehold.lease {
     requires com.google.common;
     requires jdk.jfr;
@@ -12,10 +13,12 @@ module io.leasehold.lease {
 
     exports io.leasehold.lease;
     exports io.leasehold.lease.call;
+    exports io.leasehold.lease.internal.resident to io.leasehold.structures;
 
     uses io.leasehold.lease.DurableNode.Factory;
     uses io.leasehold.lease.NodeMonitor.Factory;
     uses io.leasehold.lease.call.CallProvider;
+    uses io.leasehold.lease.internal.resident.ResidentProvider;
 
     provides io.leasehold.lease.call.CallProvider with io.leasehold.lease.internal.node.call.WordWatcher;
 }

@@ -43,11 +43,11 @@ final class ArchitectureTest {
 
     /// The internal packages of each module, bottom first.
     private static final Map<String, List<String>> LAYERS = Map.of(
-            "lease", List.of("time", "protocol", "call", "membership", "node.memory", "node.fabric", "node.grant", "node.call", "node",
-                    "client.control", "client.data", "client.call"),
+            "lease", List.of("time", "resident", "protocol", "call", "membership", "node.memory", "node.fabric", "node.grant",
+                    "node.call", "node.stream", "node", "client.control", "client.data", "client.call"),
             "structures", List.of("memory", "value", "async", "events", "memory.leased", "handle", "replicated.protocol", "replicated",
-                    "map.layout", "map.state", "map.resize", "map", "queue.layout", "queue", "bytes", "counter", "lock", "sorted",
-                    "provider", "arena"));
+                    "map.layout", "map.state", "map.resize", "map.resident", "map", "queue.layout", "queue", "bytes", "counter",
+                    "lock", "sorted", "provider", "arena"));
 
     private static final JavaClasses CLASSES =
             new ClassFileImporter().withImportOption(new ImportOption.DoNotIncludeTests())
@@ -109,8 +109,9 @@ final class ArchitectureTest {
     @Test
     void internalsOfVerbsStayInside() {
         noClasses().that().resideOutsideOfPackage("io.leasehold.rdma..")
-                .should().dependOnClassesThat().resideInAPackage("io.leasehold.rdma.internal..")
-                .because("a provider is reached through io.leasehold.rdma alone")
+                .should().dependOnClassesThat(describe("are internal, and no streams", type -> isIn(type, "io.leasehold.rdma.internal")
+                        && !isIn(type, "io.leasehold.rdma.internal.stream")))
+                .because("a provider is reached through io.leasehold.rdma alone, and through the streams that are exported to lease")
                 .check(CLASSES);
     }
 

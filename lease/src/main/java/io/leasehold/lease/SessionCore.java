@@ -2,7 +2,7 @@ package io.leasehold.lease;
 
 import io.leasehold.lease.LeaseEnding.Loss;
 import io.leasehold.lease.call.Caller;
-import io.leasehold.lease.internal.client.call.CallChannel;
+import io.leasehold.lease.internal.client.call.SessionCalls;
 import io.leasehold.lease.internal.client.control.CallbackQueue;
 import io.leasehold.lease.internal.client.control.ClusterClock;
 import io.leasehold.lease.internal.client.control.Connector;
@@ -70,7 +70,7 @@ final class SessionCore {
     private final CallbackQueue callbacks = new CallbackQueue();
     private final Connector connector;
     private final ControlChannel control;
-    private final CallChannel calls;
+    private final SessionCalls calls;
     private final ChainPath path;
     private final ChainFailure failure;
     private final SingleOperations operations;
@@ -109,7 +109,7 @@ final class SessionCore {
         connector = new Connector(device, ownsDevice, node, id, options,
                 SingleOperations.scratchBytes(options.depth(), options.scratchBytes()));
         control = new ControlChannel(connector, state, clock, callbacks);
-        calls = new CallChannel(() -> connector.connectCalls(deadline()), state, callbacks);
+        calls = new SessionCalls(connector, state, callbacks, this::deadline);
         path = new ChainPath(connector.dataCompletions(), callbacks, state);
         failure = new ChainFailure(state);
         operations = new SingleOperations(path, state, failure, callbacks, connector.scratch(), options.depth(), timeoutNanos);
@@ -440,7 +440,7 @@ final class SessionCore {
 
     /// The caller of a heap or named memory of this node, if the node offers calls.
     Optional<Caller> caller(long allocation) {
-        return connector.isOffered(Feature.CALLS) ? Optional.of(calls.callerOf(allocation)) : Optional.empty();
+        return connector.isOffered(Feature.CALLS) ? Optional.of(calls.callerOf(allocation, epoch())) : Optional.empty();
     }
 
     boolean prefersCalls() {

@@ -163,8 +163,8 @@ final class IdentityTest {
     void featuresAreABitSetWhoseUnknownBitsAreIgnored() {
         assertThat(Feature.encodeAll()).containsExactly(0xf7);
         assertThat(Feature.decode(new byte[0])).isEmpty();
-        assertThat(Feature.decode(new byte[] {0, -1})).isEmpty();
-        assertThat(Feature.decode(new byte[] {1, -1})).containsExactly(Feature.IDENTITY);
-        assertThat(Feature.decode(new byte[] {2, -1})).containsExactly(Feature.UPKEEP);
+        assertThat(Feature.decode(new byte[] {0, -4})).isEmpty();
+        assertThat(Feature.decode(new byte[] {1, -4})).containsExactly(Feature.IDENTITY);
+        assertThat(Feature.decode(new byte[] {2, -4})).containsExactly(Feature.UPKEEP);
     }
 }

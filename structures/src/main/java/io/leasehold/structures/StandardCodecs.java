@@ -53,7 +53,7 @@ final class StandardCodecs {
 
         @Override
         public String decode(MemorySegment from) {
-            return new String(from.toArray(ValueLayout.JAVA_BYTE), StandardCharsets.UTF_8);
+            return new String(Codec.BYTES.decode(from), StandardCharsets.UTF_8);
         }
     }
 

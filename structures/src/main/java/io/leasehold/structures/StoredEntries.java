@@ -7,6 +7,7 @@ import io.leasehold.structures.internal.map.Remapping;
 import io.leasehold.structures.internal.map.state.MapCodecs;
 import io.leasehold.structures.internal.memory.BulkChange;
 import io.leasehold.structures.internal.value.Equality;
+import io.leasehold.structures.internal.value.Expected;
 import io.leasehold.structures.internal.value.Stored;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
@@ -131,7 +132,7 @@ final class StoredEntries<K, V> implements Iterable<MapEntry<K, V>> {
     }
 
     private boolean removeUnchanged(MapEntry<K, V> entry) {
-        return run("remove", entry.storedKey(), Change.remove(codec, entry.storedValue()::hasBytes)).hasChanged();
+        return run("remove", entry.storedKey(), Change.remove(codec, Expected.exactly(entry.storedValue()))).hasChanged();
     }
 
     /// Removes the entries whose keys `filter` accepts, whatever their values are by then.
@@ -148,7 +149,8 @@ final class StoredEntries<K, V> implements Iterable<MapEntry<K, V>> {
         BulkChange.run(bulk -> forEach(entry -> {
             Stored<K> key = entry.storedKey();
             Function<V, V> replacement = value -> Objects.requireNonNull(function.apply(key.value(), value), "value");
-            Change<V> change = Change.replace(codec, entry.storedValue()::hasBytes, replacement.apply(entry.getValue()), lifeNanos);
+            Change<V> change = Change.replace(codec, Expected.exactly(entry.storedValue()), replacement.apply(entry.getValue()),
+                    lifeNanos);
             if (!run("replaceAll", key, change).hasChanged()) {
                 // Another writer came first. The driver retries from the current value until the timeout.
                 Remapping<V> remapping = new Remapping<V>(codec, value -> replacement.apply(value), null, lifeNanos).at(key);

@@ -45,6 +45,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /// Operations that the node runs for a client, alone and beside one-sided ones.
 @Timeout(120)
@@ -54,6 +56,7 @@ final class AccessPathTest {
     private static final Duration LONG = Duration.ofSeconds(60);
 
     private final Deployment deployment = new Deployment(1, Link.TCP);
+    private final AtomicLong paddings = new AtomicLong();
 
     @AfterEach
     void close() {
@@ -84,6 +87,10 @@ final class AccessPathTest {
 
     /// The fewest round trips of ten runs, since heartbeats and lease extensions count too.
     private long roundTrips(LongConsumer operation) {
+        return roundTrips(deployment, operation);
+    }
+
+    private static long roundTrips(Deployment deployment, LongConsumer operation) {
         return LongStream.range(0, 10).map(number -> {
             long before = deployment.roundTrips();
             operation.accept(number);
@@ -94,14 +101,15 @@ final class AccessPathTest {
     @Test
     void eachCalledOperationTakesOneRoundTrip() {
         try (var map = map(AccessPath.CALLS); var queue = queue(AccessPath.CALLS)) {
-            assertThat(Stream.<LongConsumer>of(key -> map.put(key, key), map::get, key -> map.replace(key, 0L), map::remove,
+            assertThat(Stream.<LongConsumer>of(key -> map.put(key, key), map::get, key -> map.replace(key, 0L),
+                    key -> map.replace(key, 0L, 1L), key -> map.remove(key, 0L), key -> map.remove(key, 1L), map::remove,
                     key -> map.putAll(Map.of(key, key, -key - 1, key)), queue::add, _ -> queue.poll(), _ -> queue.poll())
                     .map(this::roundTrips)).containsOnly(1L);
         }
     }
 
     @Test
-    void aBusyHandleTurnsToCallsOverTcp_andLearnsWhereEntriesAre() {
+    void aBusyHandleTurnsToCallsOverTcp() {
         try (var map = map(AccessPath.AUTOMATIC); var oneSided = map(AccessPath.ONE_SIDED)) {
             AtomicLong keys = new AtomicLong();
             Await.until(LONG, "insertions take one round trip", () -> roundTrips(_ -> map.put(keys.incrementAndGet(), 1L)) == 1);
@@ -112,16 +120,47 @@ final class AccessPathTest {
     }
 
     @Test
-    void staleLocationsTurnAHandleToCalls() {
-        try (var map = map(AccessPath.AUTOMATIC); var other = map(AccessPath.ONE_SIDED)) {
-            Map<Long, Long> entries = Maps.toMap(LongStream.range(0, 50).boxed().toList(), key -> key);
-            // A handle that a pause has left idle works one-sidedly for a while, so a run may have to be repeated.
-            Await.until(LONG, "a get with a stale location takes one round trip", () -> {
-                entries.keySet().forEach(map::get);
-                other.putAll(entries);
-                LongStream.range(10, 50).forEach(map::get);
-                return roundTrips(key -> assertThat(map.get(key)).isEqualTo(key)) == 1;
-            });
+    void overSharedMemoryAHandleThatOnlyReadsDoesSoOneSidedly() {
+        try (Deployment shared = new Deployment(1, Link.SHARED_MEMORY)) {
+            Session session = shared.connect(Deployment.WRITER);
+            var map = Leasehold.on(session).map("map", Codec.LONG, Codec.LONG).open();
+            AtomicLong keys = new AtomicLong();
+            Await.until(LONG, "insertions take one round trip", () -> roundTrips(shared, _ -> map.put(keys.incrementAndGet(), 1L)) == 1);
+            map.putAll(Maps.toMap(LongStream.range(-200, 0).boxed().toList(), key -> key));
+            assertThat(roundTrips(shared, number -> map.get(-1 - number))).as("reads soon after a write").isEqualTo(1);
+            LongStream.range(-200, -100).forEach(map::get);
+            assertThat(roundTrips(shared, number -> map.get(-20 - number))).as("reads without a cached address").isEqualTo(2);
+        }
+    }
+
+    @Test
+    void aConditionalCallChangesAnEqualValueWithOtherBytes() {
+        Codec<Integer> padded = Codec.of("padded", (value, out) -> out.putInt(value).putLong(paddings.incrementAndGet()), in -> in.getInt());
+        try (var map = client(Deployment.WRITER).map("map", Codec.INT, padded).path(AccessPath.CALLS).open()) {
+            map.put(1, 1);
+            assertThat(map.replace(1, 2, 3)).isFalse();
+            assertThat(map.replace(1, 1, 2)).isTrue();
+            assertThat(map.remove(1, 1)).isFalse();
+            assertThat(map.remove(1, 2)).isTrue();
+            assertThat(map.replace(1, 2, 3)).isFalse();
+        }
+    }
+
+    @Test
+    void deliveriesAreCalledToo() throws InterruptedException {
+        QueueOptions options = QueueOptions.unbounded().withSlotsPerSegment(4).acknowledged(LONG);
+        try (var called = client(Deployment.WRITER).queue("jobs", Codec.LONG).options(options).path(AccessPath.CALLS).open();
+                var oneSided = client(Deployment.WRITER).queue("jobs", Codec.LONG).options(options).path(AccessPath.ONE_SIDED).open()) {
+            LongStream.range(0, 14).forEach(called::add);
+            assertThat(roundTrips(number -> assertThat(called.poll()).isEqualTo(number))).as("a claim and its end").isEqualTo(2);
+
+            Delivery<Long> released = called.receive(LONG);
+            assertThat(released.renew()).isTrue();
+            assertThat(released.release()).isTrue();
+            assertThat(released.acknowledge()).isFalse();
+            assertThat(oneSided.receive(LONG).release()).isTrue();
+            assertThat(Stream.generate(called::poll).limit(5)).containsExactlyInAnyOrder(10L, 11L, 12L, 13L, null);
+            assertThat(oneSided.scan()).isEmpty();
         }
     }
 
@@ -166,10 +205,11 @@ final class AccessPathTest {
         queues.forEach(RemoteQueue::close);
     }
 
-    @Test
-    void anUpdateWhoseResponseIsLostTakesEffectOnce() throws Exception {
+    @ParameterizedTest
+    @EnumSource(names = {"TCP", "SHARED_MEMORY"})
+    void anUpdateWhoseResponseIsLostTakesEffectOnce(Link link) {
         Hostility breaking = new Hostility(RunSeed.value(), 0, 0, 0, 0, 0.02);
-        SessionOptions options = SessionOptions.defaults().withDevice(DeviceOptions.soft().withLinks(Link.TCP).withHostility(breaking))
+        SessionOptions options = SessionOptions.defaults().withDevice(DeviceOptions.soft().withLinks(link).withHostility(breaking))
                 .withTimeouts(LONG, LONG);
         try (MemoryNode node = MemoryNode.start(NodeOptions.ofMemory(32 << 20));
                 Leasehold client = Leasehold.builder().nodes(node.address().toString()).options(options).connect()) {
@@ -193,18 +233,6 @@ final class AccessPathTest {
             assertThatThrownBy(() -> reader.put(1L, 3L)).isInstanceOf(AccessDeniedException.class);
             assertThat(writer.get(1L)).isEqualTo(2);
         }
-    }
-
-    @Test
-    void aDelegateEndsWithItsClient_andIsNoSessionOfTheNode() {
-        Session session = deployment.connect(Deployment.WRITER);
-        Leasehold.on(session).map("map", Codec.LONG, Codec.LONG).path(AccessPath.CALLS).open().put(1L, 2L);
-        assertThat(deployment.leases()).isGreaterThan(session.counts().leases());
-        assertThat(deployment.sessionsAtNodes()).isEqualTo(1);
-
-        session.close();
-
-        assertThat(deployment.leases()).isZero();
     }
 
     @Test
@@ -269,7 +297,6 @@ final class AccessPathTest {
     void callsCannotBeForcedWhereTheyDoNotApply() {
         try (Leasehold client = client(Deployment.WRITER); Deployment cluster = new Deployment(2, Link.TCP)) {
             Stream.<Runnable>of(client.map("near", Codec.INT, Codec.INT).nearCache(NearCache.validated(8)).path(AccessPath.CALLS)::open,
-                    client.queue("claims", Codec.INT).acknowledged(LONG).path(AccessPath.CALLS)::open,
                     Leasehold.on(cluster.connect(Deployment.WRITER)).map("spread", Codec.INT, Codec.INT).path(AccessPath.CALLS)::open)
                     .forEach(open -> assertThatIllegalArgumentException().isThrownBy(open::run).withMessageContaining("AccessPath.CALLS"));
         }

@@ -27,10 +27,11 @@ final class RecordedStructureCallsTest {
         client.close();
     }
 
-    private void expect(String request, String response) {
+    private String expect(String request, String response) {
         byte[] bytes = client.session().openHeap("recorded").caller().orElseThrow()
                 .callAndWait("leasehold.structures", HexFormat.of().parseHex(request.replace(" ", "")), true, Duration.ofSeconds(60));
         assertThat(HexFormat.of().formatHex(bytes)).as(request).matches(response.replace(" ", ""));
+        return HexFormat.of().formatHex(bytes);
     }
 
     private String update(String operations) {
@@ -64,6 +65,29 @@ final class RecordedStructureCallsTest {
         expect(change("07", "00000000"), result("01", "00000000"));
         expect("01 02" + SERVICE, "00");
         expect(put, "03");
+    }
+
+    @Test
+    void theAdditionsForAMap() {
+        client.map("recorded", RAW, RAW).open();
+        expect("01 01 01" + CODEC + CODEC, "00" + SERVICE);
+        expect(change("08", "00000001 0b 00000001 0a"), result("01", "00000000"));
+        expect(change("03", "00000001 0a"), result("01", "00000000"));
+        expect(change("08", "00000001 0b 00000001 0a"), result("02", "00000000"));
+        expect(change("09", "00000000 00000001 0a"), result("03", "00000001 0b"));
+        expect(update(NO_TIME + "00 00000000"), "00" + NO_TIME + "00 00000001 00000000");
+        expect(change("09", "00000000 00000001 0b"), result("02", "00000000"));
+    }
+
+    @Test
+    void theAdditionsForAQueue() {
+        client.queue("recorded", RAW).acknowledged(Duration.ofMinutes(1)).open();
+        expect("01 01 02" + CODEC, "00" + SERVICE);
+        String segment = expect(update("01 01 00000001 0a"), "00 01" + PLACE + "00000001").substring(4, 20);
+        expect(update("03 0000000000000007"), "00 02" + PLACE + "00000001 00000001 0a 00000000 00008001........ 0000000000000000");
+        String acknowledge = "04" + segment + "00000000 4040000000000007 8040000000000008";
+        expect(update(acknowledge), "00 01");
+        expect(update(acknowledge), "00 00");
     }
 
     @Test

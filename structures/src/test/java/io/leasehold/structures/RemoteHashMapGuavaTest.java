@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentMap;
 import java.util.stream.Stream;
 import junit.framework.TestSuite;
 import org.junit.jupiter.api.AfterAll;
@@ -66,7 +67,7 @@ class RemoteHashMapGuavaTest {
         return suite(name, RemoteHashMap.on(memory, "guava", Codec.UTF_8, Codec.UTF_8, options));
     }
 
-    static TestSuite suite(String name, RemoteHashMap<String, String> map) {
+    static TestSuite suite(String name, ConcurrentMap<String, String> map) {
         return ConcurrentMapTestSuiteBuilder.using(new TestStringMapGenerator() {
             @Override
             protected Map<String, String> create(Map.Entry<String, String>[] entries) {

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasehold.structures.internal.map.Janitor;
+import io.leasehold.structures.internal.map.MapEngine;
 import io.leasehold.structures.internal.map.layout.HeaderWord;
-import io.leasehold.structures.internal.map.resize.Resizer;
 import io.leasehold.structures.internal.map.state.MapContext;
 import io.leasehold.structures.internal.memory.Schedule;
 import io.leasehold.structures.internal.memory.SimulatedMemory;
@@ -182,7 +182,7 @@ class RemoteHashMapTimeToLiveTest {
     /// A handle that takes part, and its janitor, whose rounds the test makes.
     private Janitor janitor(SimulatedMemory memory) {
         MapContext<String, String> context = MapContext.open("world", memory, CLEANING, Codec.UTF_8, Codec.UTF_8);
-        return new Janitor(context, new Resizer(context));
+        return new Janitor(MapEngine.of(context));
     }
 
     @Test
@@ -219,7 +219,7 @@ class RemoteHashMapTimeToLiveTest {
             memory.hook((at, verb, address) -> reads[0] += verb.equals("READ") ? 1 : 0);
             MapContext<String, String> context = MapContext.open("world", memory, options.withJanitorPause(PAUSE), Codec.UTF_8,
                     Codec.UTF_8);
-            Janitor janitor = new Janitor(context, new Resizer(context));
+            Janitor janitor = new Janitor(MapEngine.of(context));
             long removed = 0;
             int rounds = 0;
             for (; removed < count; rounds++) {
@@ -272,7 +272,7 @@ class RemoteHashMapTimeToLiveTest {
                 fresh.node.schedule.step(LIFE.toNanos());
                 SimulatedMemory dying = fresh.client();
                 died = dies(fresh, dying, step);
-                Janitor heir = new Janitor(context(fresh), new Resizer(context(fresh)));
+                Janitor heir = new Janitor(MapEngine.of(context(fresh)));
                 if (died) {
                     fresh.node.expire(dying);
                 }
@@ -293,7 +293,7 @@ class RemoteHashMapTimeToLiveTest {
 
     private static boolean dies(MapWorld world, SimulatedMemory dying, int step) {
         MapContext<String, String> context = MapContext.open("world", dying, CLEANING, Codec.UTF_8, Codec.UTF_8);
-        Janitor janitor = new Janitor(context, new Resizer(context));
+        Janitor janitor = new Janitor(MapEngine.of(context));
         int[] left = {step};
         dying.hook((at, verb, address) -> {
             if (--left[0] == 0) {
@@ -329,7 +329,7 @@ class RemoteHashMapTimeToLiveTest {
                     }
                 });
 
-                new Janitor(context, new Resizer(context)).round();
+                new Janitor(MapEngine.of(context)).round();
 
                 if (left[0] <= 0) {
                     assertThat(fresh.open()).as("written at step %d", step).hasSize(10).allSatisfy(

@@ -53,7 +53,7 @@ final class RemoteQueueGuavaTest {
         return suite(name, RemoteQueue.on(memory, "guava", Codec.UTF_8, options, true));
     }
 
-    static TestSuite suite(String name, RemoteQueue<String> queue) {
+    static TestSuite suite(String name, Queue<String> queue) {
         return QueueTestSuiteBuilder.using(new TestStringQueueGenerator() {
             @Override
             protected Queue<String> create(String[] elements) {

@@ -59,7 +59,13 @@ enum Scenario {
             stage -> new MapScenario(stage, small(), 50).called().grown(30).play(3, 1)),
     /// The same for a queue that is often full.
     SERVED("called and one-sided clients share a queue", Conditions.USUAL, 60,
-            stage -> new QueueScenario(stage, small(QueueOptions.bounded(6))).called().play(3, 1));
+            stage -> new QueueScenario(stage, small(QueueOptions.bounded(6))).called().play(3, 1)),
+    /// Sweeps take the resident engine's extents and blocks back.
+    RECALLED("a map is swept under called and one-sided clients", new Conditions(2 << 20, 512, 0.01), 150,
+            stage -> new MapScenario(stage, small(), 60).called().swept().grown(60).play(3, 1)),
+    /// The resident engine recycles segments whose runs a sweep has shortened.
+    RECYCLED("a queue is swept under called and one-sided clients", new Conditions(2 << 20, 512, 0.01), 120,
+            stage -> new QueueScenario(stage, small(QueueOptions.unbounded()).withSlotsPerSegment(16)).called().swept().play(3, 1));
 
     final String about;
     final Conditions conditions;

@@ -5,7 +5,9 @@ import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.Link;
+import io.leasehold.structures.AccessPath;
 import io.leasehold.structures.Codec;
+import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.MapOptions;
 import io.leasehold.structures.QueueOptions;
 import io.leasehold.structures.RemoteHashMap;
@@ -27,9 +29,11 @@ record Tools(Session session, RemoteHashMap<Long, Long> map, RemoteQueue<Long> f
     static Tools open(String node, Link link, int bout) {
         Session session = Session.connect(node, SessionOptions.defaults().withDevice(DeviceOptions.soft().withLinks(link)));
         try {
-            return new Tools(session, RemoteHashMap.open(session, "map " + bout, Codec.LONG, Codec.LONG, MAP),
-                    RemoteQueue.open(session, "fifo " + bout, Codec.LONG, FIFO),
-                    RemoteQueue.open(session, "jobs " + bout, Codec.LONG, FIFO.acknowledged(VISIBILITY)));
+            Leasehold client = Leasehold.on(session);
+            AccessPath path = Paths.ofThisProcess();
+            return new Tools(session, client.map("map " + bout, Codec.LONG, Codec.LONG).options(MAP).path(path).open(),
+                    client.queue("fifo " + bout, Codec.LONG).options(FIFO).path(path).open(),
+                    client.queue("jobs " + bout, Codec.LONG).options(FIFO.acknowledged(VISIBILITY)).path(path).open());
         } catch (RuntimeException e) {
             session.close();
             throw e;

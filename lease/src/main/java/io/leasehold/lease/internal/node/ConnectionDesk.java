@@ -7,10 +7,10 @@ import io.leasehold.lease.internal.node.fabric.DataPath;
 import io.leasehold.lease.internal.node.fabric.NodeFabric;
 import io.leasehold.lease.internal.node.grant.ControlConnection;
 import io.leasehold.lease.internal.node.grant.NodeSession;
+import io.leasehold.lease.internal.node.stream.NodeStreams;
 import io.leasehold.lease.internal.protocol.ConnectionHello;
 import io.leasehold.lease.internal.protocol.ControlCodec.Frame;
 import io.leasehold.lease.internal.protocol.ControlMessage.Request;
-import io.leasehold.lease.internal.protocol.Feature;
 import io.leasehold.lease.internal.protocol.MalformedMessageException;
 import io.leasehold.lease.internal.time.TimingWheel;
 import io.leasehold.lease.internal.time.TimingWheel.Timer;
@@ -18,6 +18,8 @@ import io.leasehold.rdma.ConnectionRequest;
 import io.leasehold.rdma.RdmaException;
 import io.leasehold.rdma.WorkCompletion;
 import io.leasehold.rdma.WorkCompletionOpcode;
+import io.leasehold.rdma.internal.stream.ByteStream;
+import io.leasehold.rdma.internal.stream.StreamRequest;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -90,6 +92,7 @@ final class ConnectionDesk {
                 case CONTROL -> connectControl(request, hello);
                 case DATA -> connectData(request, hello);
                 case CALL -> connectCalls(request, hello);
+                case STREAM -> connectStream(request, hello);
             }
         } catch (MalformedMessageException e) {
             reject(request, String.valueOf(e.getMessage()));
@@ -108,7 +111,7 @@ final class ConnectionDesk {
             return;
         }
         try {
-            request.accept(connection.queuePair(), Feature.encode(calls.isDurable()));
+            request.accept(connection.queuePair(), calls.features());
         } catch (RdmaException e) {
             LOG.log(Level.DEBUG, "a client gave up while its control queue pair was connected", e);
             loop.tell(() -> drop(connection));
@@ -162,6 +165,21 @@ final class ConnectionDesk {
         } catch (RdmaException e) {
             LOG.log(Level.DEBUG, "a client gave up while its call queue pair was connected", e);
             loop.tell(() -> calls.drop(connection));
+        }
+    }
+
+    private void connectStream(ConnectionRequest request, ConnectionHello hello) {
+        if (!(request instanceof StreamRequest streams)) {
+            reject(request, "this link carries no streams");
+        } else if (admit(request, hello) != null) {
+            try {
+                ByteStream stream = streams.acceptStream();
+                if (decide(() -> add(hello.session(), stream)) != null) {
+                    NodeStreams.discard(stream);
+                }
+            } catch (RdmaException e) {
+                LOG.log(Level.DEBUG, "a client gave up while its stream was connected", e);
+            }
         }
     }
 
@@ -242,6 +260,15 @@ final class ConnectionDesk {
         Timer<Runnable> timer = new Timer<>(() -> timeOver(connection));
         timers.put(connection, timer);
         wheel.set(timer, clock.getAsLong() + INTRODUCTION_TIMEOUT.toNanos());
+        return null;
+    }
+
+    private @Nullable String add(UUID id, ByteStream stream) {
+        NodeSession session = sessions.find(id);
+        if (closed || session == null || session.ended) {
+            return UNKNOWN_SESSION;
+        }
+        sessions.streams().add(session, calls.tenants().of(session), stream);
         return null;
     }
 
@@ -349,5 +376,6 @@ final class ConnectionDesk {
         List.copyOf(connections.values()).forEach(this::drop);
         touched.clear();
         calls.close();
+        closer.close(sessions.streams().closing(), () -> { });
     }
 }

@@ -182,6 +182,7 @@ final class HeapUpkeep {
         requireSweepable(heap);
         if (request.isNew()) {
             heap.users().recall();
+            heap.recallResident();
         }
         return new Count(heap.users().recalledCount());
     }

@@ -7,6 +7,7 @@ import io.leasehold.lease.LeaseMode;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.internal.node.call.CallTargets;
 import io.leasehold.lease.internal.node.call.Permit;
+import io.leasehold.lease.internal.node.call.Tenants;
 import io.leasehold.lease.internal.node.fabric.LeaseTerms;
 import io.leasehold.lease.internal.node.grant.LeaseDemand;
 import io.leasehold.lease.internal.node.grant.NodeLease;
@@ -61,7 +62,7 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /// Serves the requests about memory: who may use what, what is named how, and what a lease may cover. For the control thread.
-public final class MemoryDesk {
+public final class MemoryDesk implements Tenants.Heaps {
     /// Most names of named memory and of heaps, each.
     private static final int NAMES_MAX = 1 << 16;
     /// Ranges that leave quarantine, and bytes that are zeroed, between two looks at the network.
@@ -91,6 +92,7 @@ public final class MemoryDesk {
     private final Set<Allocation> condemned = new HashSet<>();
     // Heaps and named memory draw their ids from one sequence.
     private long lastId;
+    private Consumer<NodeHeap> onDestroy = _ -> { };
 
     /// @param leaseBytesMax the longest range that a lease can cover: that a window can be bound to, if there are windows
     /// @param evict ends all leases on memory, and refuses the requests for it, before it is freed
@@ -114,6 +116,11 @@ public final class MemoryDesk {
 
     SessionAllocations sessionAllocations() {
         return sessionAllocations;
+    }
+
+    /// Has `action` run before a heap is destroyed.
+    void onDestroy(Consumer<NodeHeap> action) {
+        onDestroy = action;
     }
 
     HeapUpkeep upkeep() {
@@ -483,6 +490,18 @@ public final class MemoryDesk {
         return new Allocated(extent.offset(), extent.lengthBytes());
     }
 
+    @Override
+    public List<Span> extentsAtHand(NodeSession session, NodeHeap heap, HeapKind kind, long minBytes, long preferredBytes) {
+        AllocateExtent request = new AllocateExtent(heap.id(), kind, minBytes, preferredBytes);
+        waits.makeRoom(session, request);
+        if (waits.mustWait(request)) {
+            return List.of();
+        }
+        List<Span> extents = heap.allocateSeveral(kind, minBytes, preferredBytes);
+        callTargets.update(heap.id());
+        return extents;
+    }
+
     /// Serves a spare extent only from memory that is ready.
     Reply allocateSpare(NodeSession session, AllocateExtent request) throws RefusedException {
         if (waits.lacks(request)) {
@@ -517,6 +536,7 @@ public final class MemoryDesk {
         if (!heap.users().isCreator(session.id) || heap.spaces().size() > 1 || memory.firstWord(heap.root()) != 0) {
             permissions.checkMayDestroy(session, heap.target());
         }
+        onDestroy.accept(heap);
         index.remove(heap.root());
         heapsByName.remove(heap.name());
         heaps.remove(heap.id());
@@ -551,7 +571,8 @@ public final class MemoryDesk {
         return bytes > memory.bytes() ? 0 : Math.max(0, bytes);
     }
 
-    @Nullable NodeHeap findHeap(long id) {
+    @Override
+    public @Nullable NodeHeap findHeap(long id) {
         return heaps.get(id);
     }
 

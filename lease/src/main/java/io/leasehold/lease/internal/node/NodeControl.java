@@ -7,6 +7,7 @@ import io.leasehold.lease.NodeReport;
 import io.leasehold.lease.call.CallProvider;
 import io.leasehold.lease.internal.node.call.CallTargets;
 import io.leasehold.lease.internal.node.call.NodeCalls;
+import io.leasehold.lease.internal.node.call.Tenants;
 import io.leasehold.lease.internal.node.fabric.Closer;
 import io.leasehold.lease.internal.node.fabric.Leftovers;
 import io.leasehold.lease.internal.node.fabric.NodeFabric;
@@ -52,6 +53,7 @@ public final class NodeControl implements ControlLoop.Turns {
     private final LeaseRegister leases;
     private final LeaseCommit commit;
     private final MemoryDesk memory;
+    private final Tenants tenants;
     private final SessionTable sessions;
     private final NodeReports reports;
     private final RequestDesk requests;
@@ -80,7 +82,9 @@ public final class NodeControl implements ControlLoop.Turns {
                 fabric.leaseBytesMax(), this::evict, this::letExpire);
         Leftovers leftovers = new Leftovers(wheel, clock);
         commit = new LeaseCommit(options, leases, fabric, leftovers, memory::leaseEnded);
-        NodeCalls calls = new NodeCalls(options, fabric, replication, memory::permitCalls, this::tell, closer);
+        tenants = new Tenants(options, epoch, fabric, memory, this::tell, wheel);
+        memory.onDestroy(tenants::destroying);
+        NodeCalls calls = new NodeCalls(options, fabric, replication, tenants, memory::permitCalls, this::tell, closer);
         sessions = new SessionTable(options, epoch, fabric, wheel, leases, commit, memory, calls, leftovers, closer, this::tell);
         loop = new ControlLoop("leasehold-node-" + options.node(), clock, this);
         reports = new NodeReports(options, epoch, fabric.backing(), sessions, leases, memory);
@@ -144,6 +148,7 @@ public final class NodeControl implements ControlLoop.Turns {
     public CompletableFuture<Boolean> reviewNow() {
         return loop.ask(() -> {
             review();
+            tenants.review();
             return turn();
         });
     }

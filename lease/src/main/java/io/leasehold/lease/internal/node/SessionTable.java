@@ -16,6 +16,7 @@ import io.leasehold.lease.internal.node.grant.NodeSession;
 import io.leasehold.lease.internal.node.grant.NodeSession.AskedActivation;
 import io.leasehold.lease.internal.node.memory.Account;
 import io.leasehold.lease.internal.node.memory.Allocation;
+import io.leasehold.lease.internal.node.stream.NodeStreams;
 import io.leasehold.lease.internal.protocol.ControlCodec;
 import io.leasehold.lease.internal.protocol.ControlMessage.Activate;
 import io.leasehold.lease.internal.protocol.ControlMessage.Failed;
@@ -64,6 +65,7 @@ final class SessionTable {
     private final Activation activation;
     private final MemoryDesk memory;
     private final NodeCalls calls;
+    private final NodeStreams streams;
     private final Leftovers leftovers;
     private final Closer closer;
     private final Quotas quotas;
@@ -90,6 +92,7 @@ final class SessionTable {
         this.commit = commit;
         this.memory = memory;
         this.calls = calls;
+        streams = new NodeStreams(options.node());
         this.leftovers = leftovers;
         this.closer = closer;
         this.whenClosed = whenClosed;
@@ -107,6 +110,10 @@ final class SessionTable {
     /// The number of sessions that are no delegates.
     int clientCount() {
         return sessions.size() - calls.delegations().count();
+    }
+
+    NodeStreams streams() {
+        return streams;
     }
 
     Quotas quotas() {
@@ -185,6 +192,7 @@ final class SessionTable {
             throw new RefusedException(Reason.OUT_OF_SESSIONS, "no protection for another session: " + e.getMessage());
         }
         sessions.put(session.id, session);
+        calls.tenants().begin(session);
         if (client != null) {
             calls.delegations().add(session);
         } else {
@@ -432,7 +440,7 @@ final class SessionTable {
         commit.run();
         leases.refuseAll(session, null, Reason.SESSION_ENDED, why);
         session.ended = true;
-        calls.end(session);
+        endCalls(session);
         // First, so that no extension succeeds of a lease whose range may be another's already.
         activation.dropWords(session);
         leases.endAll(new ArrayList<>(session.leases.keySet()));
@@ -455,6 +463,12 @@ final class SessionTable {
         }
     }
 
+    private void endCalls(NodeSession session) {
+        calls.end(session);
+        streams.end(session);
+        calls.tenants().end(session);
+    }
+
     /// Frees what an ended session had of the device.
     private boolean vacate(NodeSession session) {
         boolean vacant = activation.drop(session) && backing.leave(session);
@@ -468,7 +482,7 @@ final class SessionTable {
     /// or not yet.
     void fence(NodeSession session) {
         session.ended = true;
-        calls.end(session);
+        endCalls(session);
         session.active = null;
         for (int index = 0; index < NodeSession.PATHS_MAX; index++) {
             DataPath path = session.paths[index];

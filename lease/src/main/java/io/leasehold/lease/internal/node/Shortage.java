@@ -44,6 +44,7 @@ final class Shortage {
         lackingHeap = heap;
         if (lackedNanos - searchedNanos >= SEARCH_NANOS) {
             searchedNanos = lackedNanos;
+            heaps.forEach(NodeHeap::recallResident);
             vacant = heaps.stream().flatMap(each -> each.vacantChunks().stream()).toList();
             letExpire.accept(vacant.stream().flatMap(chunk -> chunk.leases().stream()).toList());
         }

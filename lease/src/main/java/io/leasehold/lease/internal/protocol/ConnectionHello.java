@@ -24,7 +24,9 @@ public record ConnectionHello(Role role, int index, UUID session) {
         /// One-sided access; the session's windows are bound to one of these.
         DATA,
         /// Calls, at a node with [Feature#CALLS].
-        CALL
+        CALL,
+        /// No queue pair, but a stream of [StreamFrames], at a node with [Feature#STREAMS].
+        STREAM
     }
 
     static final int BYTES = 24;

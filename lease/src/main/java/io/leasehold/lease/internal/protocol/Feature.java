@@ -24,7 +24,11 @@ public enum Feature {
     /// The node upgrades leases.
     UPGRADE(6),
     /// The node serves the call [LeaseCopy].
-    COPY(7);
+    COPY(7),
+    /// The node has a resident engine.
+    RESIDENT(8),
+    /// The node accepts a stream of calls to that engine.
+    STREAMS(9);
 
     private final int bit;
 
@@ -32,16 +36,21 @@ public enum Feature {
         this.bit = bit;
     }
 
-    /// The private data that offers every feature of a volatile node.
+    /// The private data that offers every feature of a volatile node without a resident engine.
     public static byte[] encodeAll() {
-        return encode(false);
+        return encode(false, false, false);
     }
 
     /// The private data of a node.
-    public static byte[] encode(boolean isDurable) {
+    public static byte[] encode(boolean isDurable, boolean hasEngine, boolean isSoftware) {
         BitSet bits = new BitSet();
         for (Feature feature : values()) {
-            bits.set(feature.bit, isDurable || feature != REPLICATION);
+            bits.set(feature.bit, switch (feature) {
+                case REPLICATION -> isDurable;
+                case RESIDENT -> hasEngine;
+                case STREAMS -> hasEngine && isSoftware;
+                default -> true;
+            });
         }
         return bits.toByteArray();
     }

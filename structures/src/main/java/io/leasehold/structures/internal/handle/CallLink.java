@@ -4,7 +4,7 @@ import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.OutcomeUnknownException;
-import io.leasehold.lease.call.Caller;
+import io.leasehold.lease.internal.resident.ResidentCaller;
 import io.leasehold.structures.AccessPath;
 import io.leasehold.structures.internal.memory.Backoff;
 import io.leasehold.structures.internal.memory.Memory;
@@ -13,39 +13,35 @@ import io.leasehold.structures.internal.memory.leased.LeasedMemory;
 import java.lang.System.Logger.Level;
 import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.Deque;
-import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.ArrayDeque;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/// The way of one attachment to its [Service] at the node. Thread-safe.
+/// The way of one attachment to the structure's [Service] at the node. Thread-safe.
 ///
-/// A call is only a shortcut. Whatever fails without effect is left to the one-sided engine, which waits, sweeps and reports as ever.
+/// By default a handle calls wherever its session has a stream, except that over shared memory a handle that only reads does so
+/// one-sidedly. A call is only a shortcut: whatever fails without effect is left to the one-sided engine, which waits, sweeps and reports.
 public final class CallLink {
     private static final System.Logger LOG = System.getLogger(CallLink.class.getName());
-    /// A service costs the node about as much as this many operations save, so a handle that is hardly used opens none.
+    /// The first call may have to connect, so a handle that is hardly used makes none.
     private static final int OPERATIONS_BEFORE_OPEN = 16;
-    private static final int OPERATIONS_AFTER_DECLINE = 256;
-    /// Besides its own timeout, the node may wait for memory.
-    private static final Duration NODE_TIME = StructureCalls.NODE_TIMEOUT.plusSeconds(3);
+    private static final int OPERATIONS_AFTER_DECLINE = 16;
+    private static final int OPERATIONS_AFTER_REFUSAL = 256;
+    /// Over shared memory so many reads after a write are calls too. Mixing the two paths would keep two threads of the node polling.
+    private static final int READS_AFTER_WRITE = 64;
+    /// A 0.2.0 node tries an operation for a second, and may wait for memory besides.
+    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(4);
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(1);
     private static final long REPEAT_PAUSE_MIN_NANOS = 100_000;
     private static final long REPEAT_PAUSE_MAX_NANOS = 50_000_000;
-    private static final int HEADER_BYTES_MAX = 3 + 2 * Long.BYTES;
 
     private final AccessPath path;
     private final byte[] description;
     private final Duration timeout;
     /// `null` if the attachment makes no calls.
     private final @Nullable Route route;
-
-    /// A response.
-    ///
-    /// @param since the `Access.since()` from which the client may rely on the addresses in it
-    public record Response(ByteBuffer results, long since) {
-    }
 
     private static final class Lane {
         final int number;
@@ -64,11 +60,11 @@ public final class CallLink {
         this.path = path;
         this.description = description;
         this.timeout = timeout;
-        Caller caller = path != AccessPath.ONE_SIDED && memory instanceof LeasedMemory leased ? leased.caller(isForced()) : null;
+        ResidentCaller caller = path != AccessPath.ONE_SIDED && memory instanceof LeasedMemory leased ? leased.caller() : null;
         if (caller == null && isForced()) {
             throw new IllegalArgumentException("AccessPath.CALLS needs Protection.STRUCTURE and a single node that is newer than 0.1.0");
         }
-        route = caller == null ? null : new Route((LeasedMemory) memory, caller);
+        route = caller != null && (isForced() || caller.hasStream()) ? new Route((LeasedMemory) memory, caller) : null;
     }
 
     /// The link of the next attachment.
@@ -76,31 +72,41 @@ public final class CallLink {
         return new CallLink(memory, path, description, timeout);
     }
 
-    /// Whether the attachment ever calls.
-    public boolean isUsed() {
-        return route != null;
-    }
-
     public boolean isForced() {
         return path == AccessPath.CALLS;
     }
 
-    /// Whether a call is in flight.
-    public boolean isBusy() {
-        return route != null && route.inFlight.get() > 0;
+    /// Whether the attachment ever calls, and its node knows the operations that 0.2.0 lacks.
+    public boolean hasEngine() {
+        return route != null && route.hasEngine;
     }
 
-    /// Whether an operation that would gain from a call should make one now. Unless calls are forced, it waits for nothing.
-    public boolean isReady() {
-        return route != null && route.isReady();
+    /// Whether the node has a handle for the attachment now.
+    public boolean isOpen() {
+        return route != null && route.handle.get() != 0;
     }
 
-    /// Has the node run `operations`, after [#isReady()].
+    /// Counts operations, and returns whether they should be called.
+    public boolean isReady(boolean writes, int operations) {
+        return route != null && route.isReady(writes, operations);
+    }
+
+    /// A request that has room for its header before the position, and for `bytes` of operations behind it.
+    public static ByteBuffer newRequest(boolean isUpdate, int bytes) {
+        return ByteBuffer.allocate(StructureCalls.headerBytes(isUpdate) + bytes).position(StructureCalls.headerBytes(isUpdate));
+    }
+
+    /// Has the node run the operations of a [#newRequest], after [#isReady].
     ///
-    /// @return `null` if they had no effect, and the caller has to run them
+    /// @return the results; `null` if the operations had no effect, and the caller has to run them
     /// @throws OutcomeUnknownException if they may have taken effect
-    public @Nullable Response call(byte[] operations, boolean isUpdate) {
-        return route == null ? null : route.call(operations, isUpdate);
+    public @Nullable ByteBuffer call(ByteBuffer request, boolean isUpdate) {
+        return route == null ? null : route.call(request, isUpdate);
+    }
+
+    /// The `Access.since()` from which the client may rely on the addresses that a call returns which it makes now.
+    public long since() {
+        return route == null ? 0 : route.memory.grants();
     }
 
     /// Leaves the next operations to the one-sided engine, since the node has declined some.
@@ -110,150 +116,150 @@ public final class CallLink {
         }
     }
 
-    /// Closes the service, so that it gives back its leases and extents.
+    /// Closes the node's handle, so that the engine can give back its memory.
     public void close() {
         if (route != null) {
-            route.isClosed = true;
-            route.closeService();
+            route.closeHandle();
         }
     }
 
     private final class Route {
         final LeasedMemory memory;
-        final Caller caller;
-        final AtomicInteger inFlight = new AtomicInteger();
+        final ResidentCaller caller;
+        final boolean hasEngine;
+        final boolean callsAllReads;
         /// How many operations are still to run one-sidedly.
         final AtomicInteger skipped = new AtomicInteger(OPERATIONS_BEFORE_OPEN);
-        /// The node's number for the service; 0 for none.
-        final AtomicLong service = new AtomicLong();
+        /// The node's number for the handle; 0 for none.
+        final AtomicLong handle = new AtomicLong();
         final Semaphore opening = new Semaphore(1);
-        final Deque<Lane> freeLanes = new ConcurrentLinkedDeque<>();
-        final AtomicInteger lanes = new AtomicInteger();
-        volatile boolean isClosed;
+        /// Its monitor also guards the count.
+        final ArrayDeque<Lane> freeLanes = new ArrayDeque<>();
+        int lanes;
+        /// Threads may overwrite each other's updates, which only moves a change of path.
+        int readsLeft;
 
-        Route(LeasedMemory memory, Caller caller) {
+        Route(LeasedMemory memory, ResidentCaller caller) {
             this.memory = memory;
             this.caller = caller;
+            hasEngine = caller.hasEngine();
+            callsAllReads = isForced() || memory.rootHeap().prefersCalls();
         }
 
-        boolean isReady() {
-            if (!isForced() && skipped.get() > 0) {
-                skipped.decrementAndGet();
+        boolean isReady(boolean writes, int operations) {
+            if (!callsAllReads) {
+                if (!writes && readsLeft <= 0) {
+                    return false;
+                }
+                readsLeft = writes ? READS_AFTER_WRITE : readsLeft - operations;
+            }
+            if (!isForced() && skipped.get() > 0 && skipped.addAndGet(-operations) >= 0) {
                 return false;
             }
-            if (service.get() == 0 && isForced()) {
+            if (handle.get() == 0 && isForced()) {
                 opening.acquireUninterruptibly();
                 open();
-            } else if (service.get() == 0 && opening.tryAcquire()) {
-                Thread.ofVirtual().name("leasehold-open-service").start(this::open);
+            } else if (handle.get() == 0 && opening.tryAcquire()) {
+                open();
             }
-            return service.get() != 0;
+            return handle.get() != 0;
         }
 
         private void open() {
             try {
-                if (service.get() == 0) {
+                if (handle.get() == 0) {
+                    skipped.set(0);
                     byte[] request = ByteBuffer.allocate(2 + description.length).put(StructureCalls.VERSION).put(StructureCalls.OPEN)
                             .put(description).array();
-                    ByteBuffer response = ByteBuffer.wrap(caller.callAndWait(StructureCalls.PROVIDER, request, false, NODE_TIME));
-                    if (response.get() == StructureCalls.DONE) {
-                        service.set(response.getLong());
+                    byte[] response = caller.callEngine(StructureCalls.PROVIDER, request, false, CALL_TIMEOUT);
+                    if (statusOf(response) == StructureCalls.DONE) {
+                        handle.set(ByteBuffer.wrap(response).getLong(1));
                     } else {
-                        backOff();
+                        skipped.set(OPERATIONS_AFTER_REFUSAL);
                     }
                 }
             } catch (LeaseException e) {
-                LOG.log(Level.DEBUG, "the node did not open a service, so operations stay one-sided for now", e);
-                backOff();
-            } catch (IllegalArgumentException e) {
-                // The node lacks the provider.
-                if (isForced()) {
-                    throw e;
-                }
-                skipped.set(Integer.MAX_VALUE);
+                LOG.log(Level.DEBUG, "the node did not open a handle, so operations stay one-sided for now", e);
+                skipped.set(OPERATIONS_AFTER_REFUSAL);
             } finally {
                 opening.release();
             }
-            if (isClosed) {
-                closeService();
-            }
         }
 
-        void closeService() {
-            long number = service.getAndSet(0);
+        private static byte statusOf(byte[] response) {
+            return response.length == 0 ? StructureCalls.NO_HANDLE : response[0];
+        }
+
+        void closeHandle() {
+            long number = handle.getAndSet(0);
             if (number != 0 && memory.isConnected()) {
                 try {
-                    caller.callAndWait(StructureCalls.PROVIDER, request(StructureCalls.CLOSE, number, null, new byte[0]), false,
-                            CLOSE_TIMEOUT);
+                    byte[] request = newRequest(false, 0).rewind().put(StructureCalls.VERSION).put(StructureCalls.CLOSE).putLong(number)
+                            .array();
+                    caller.callEngine(StructureCalls.PROVIDER, request, false, CLOSE_TIMEOUT);
                 } catch (LeaseException e) {
-                    LOG.log(Level.DEBUG, "the node keeps a service until the session ends", e);
+                    LOG.log(Level.DEBUG, "the node keeps a handle until the session ends", e);
                 }
             }
         }
 
-        @Nullable Response call(byte[] operations, boolean isUpdate) {
+        @Nullable ByteBuffer call(ByteBuffer request, boolean isUpdate) {
             memory.prepareCall(isUpdate);
-            long number = service.get();
-            Lane lane = isUpdate ? takeLane() : null;
-            if (isUpdate && lane == null) {
-                return null;
+            long number = handle.get();
+            request.rewind().put(StructureCalls.VERSION).put(isUpdate ? StructureCalls.UPDATE : StructureCalls.QUERY).putLong(number);
+            byte[] response = isUpdate ? update(request) : exchange(request.array(), false);
+            byte status = statusOf(response);
+            if (status == StructureCalls.DONE) {
+                return ByteBuffer.wrap(response).position(1);
             }
-            long since = memory.grants();
-            inFlight.incrementAndGet();
+            if (status == StructureCalls.IN_DOUBT) {
+                throw OutcomeUnknownException.of("the node cannot tell whether the operation took effect: read first", null);
+            }
+            if (status == StructureCalls.NO_HANDLE) {
+                handle.compareAndSet(number, 0);
+            }
+            backOff();
+            return null;
+        }
+
+        private byte[] update(ByteBuffer request) {
+            Lane lane;
+            synchronized (freeLanes) {
+                if (freeLanes.isEmpty() && lanes == StructureCalls.LANES) {
+                    return new byte[] {StructureCalls.DECLINED};
+                }
+                lane = freeLanes.isEmpty() ? new Lane(lanes++) : freeLanes.pop();
+            }
             try {
-                byte[] request = request(isUpdate ? StructureCalls.UPDATE : StructureCalls.QUERY, number, lane, operations);
-                ByteBuffer response = exchange(request, isUpdate);
-                byte status = response == null ? StructureCalls.DECLINED : response.get();
-                if (response != null && status == StructureCalls.DONE) {
-                    return new Response(response, since);
-                }
-                if (status == StructureCalls.IN_DOUBT) {
-                    throw OutcomeUnknownException.of("the node cannot tell whether the operation took effect: read first", null);
-                }
-                if (status == StructureCalls.NO_HANDLE) {
-                    service.compareAndSet(number, 0);
-                }
-                backOff();
-                return null;
+                return exchange(request.put((byte) lane.number).putLong(++lane.sequence).array(), true);
             } finally {
-                inFlight.decrementAndGet();
-                if (lane != null) {
-                    freeLanes.addFirst(lane);
+                synchronized (freeLanes) {
+                    freeLanes.push(lane);
                 }
             }
         }
 
-        private @Nullable Lane takeLane() {
-            Lane free = freeLanes.pollFirst();
-            if (free != null) {
-                return free;
-            }
-            int number = lanes.getAndUpdate(count -> Math.min(count + 1, StructureCalls.LANES));
-            return number < StructureCalls.LANES ? new Lane(number) : null;
-        }
-
-        /// Returns `null` after a failure without effect.
-        private @Nullable ByteBuffer exchange(byte[] request, boolean isUpdate) {
+        private byte[] exchange(byte[] request, boolean isUpdate) {
             try {
-                return ByteBuffer.wrap(caller.callAndWait(StructureCalls.PROVIDER, request, isUpdate, NODE_TIME));
+                return caller.callEngine(StructureCalls.PROVIDER, request, isUpdate, CALL_TIMEOUT);
             } catch (OutcomeUnknownException e) {
                 return repeat(request, e);
             } catch (LeaseException _) {
-                return null;
+                return new byte[] {StructureCalls.DECLINED};
             }
         }
 
         /// Sends an update again until the node says what became of it, as long as the session lives.
-        private ByteBuffer repeat(byte[] request, OutcomeUnknownException lost) {
+        private byte[] repeat(byte[] request, OutcomeUnknownException lost) {
             RetryBudget budget = new RetryBudget(memory.clock(), "call", timeout);
             int attempts = 0;
             do {
                 try {
-                    byte[] response = caller.callAndWait(StructureCalls.PROVIDER, request, true, NODE_TIME);
-                    if (response[0] == StructureCalls.NO_HANDLE) {
+                    byte[] response = caller.callEngine(StructureCalls.PROVIDER, request, true, CALL_TIMEOUT);
+                    if (statusOf(response) == StructureCalls.NO_HANDLE) {
                         break;
                     }
-                    return ByteBuffer.wrap(response);
+                    return response;
                 } catch (NodeUnavailableException | OutcomeUnknownException | CapacityException _) {
                     Outage.pause(Backoff.nanos(memory.random(), attempts++, REPEAT_PAUSE_MIN_NANOS, REPEAT_PAUSE_MAX_NANOS));
                 } catch (LeaseException e) {
@@ -262,16 +268,6 @@ public final class CallLink {
                 }
             } while (memory.isConnected() && budget.remaining().isPositive());
             throw lost;
-        }
-
-        private static byte[] request(byte type, long service, @Nullable Lane lane, byte[] operations) {
-            int headerBytes = lane == null ? 2 + Long.BYTES : HEADER_BYTES_MAX;
-            ByteBuffer request = ByteBuffer.allocate(headerBytes + operations.length);
-            request.put(StructureCalls.VERSION).put(type).putLong(service);
-            if (lane != null) {
-                request.put((byte) lane.number).putLong(++lane.sequence);
-            }
-            return request.put(operations).array();
         }
     }
 }

@@ -2,6 +2,7 @@ package io.leasehold.structures.internal.handle;
 
 import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.memory.Sweeper;
+import java.time.Duration;
 
 /// The operations of a structure, bound to one [Memory].
 ///
@@ -12,6 +13,11 @@ public interface Engine<E extends Engine<E>> {
 
     /// Returns the structure's part in one sweep.
     Sweeper sweeper();
+
+    /// Removes what has expired, for an operation that lacks memory. It stops after about `limit`, and returns whether it found anything.
+    default boolean shed(Duration limit) {
+        return false;
+    }
 
     /// Gives back what the engine holds besides its memory, when its last operation has ended.
     default void close() {

@@ -5,9 +5,11 @@ import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.structures.internal.async.HandleTimer;
 import io.leasehold.structures.internal.memory.Memory;
+import io.leasehold.structures.internal.memory.StaleAccess;
 import io.leasehold.structures.internal.memory.leased.HeapEvents;
 import io.leasehold.structures.internal.memory.leased.HeapMemory;
 import io.leasehold.structures.internal.memory.leased.SpreadMemory;
+import io.leasehold.structures.internal.memory.leased.SystemSources;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
@@ -31,6 +33,8 @@ public final class Handle<E extends Engine<E>> implements Calls<E> {
     private static final int CHORE_TICKS = 60;
     /// An attachment that may have leaked is retired at this age, so that the node learns of it. Flapping links then cause few sweeps.
     private static final int LEAKY_TICKS = 20;
+    /// After it has shed nothing, a handle pauses for so many times as long as the attempt took.
+    private static final int SHED_PAUSE_FACTOR = 4;
     private static final Duration CLOSE_WAIT = Duration.ofSeconds(1);
 
     private final String name;
@@ -41,6 +45,7 @@ public final class Handle<E extends Engine<E>> implements Calls<E> {
     private final ReentrantLock lock = new ReentrantLock();
     private volatile Attachment<E> current;
     private volatile boolean isClosed;
+    private volatile long shedFromNanos = SystemSources.NANOS.getAsLong();
 
     private Handle(String name, Memory memory, E engine) {
         this.name = name;
@@ -62,9 +67,7 @@ public final class Handle<E extends Engine<E>> implements Calls<E> {
             return opening.apply(memory);
         });
         current.noteUse();
-        if (!origin.isDelegated()) {
-            sweeps.start(() -> current.engine);
-        }
+        sweeps.start(() -> current.engine);
     }
 
     /// Returns a handle that uses `memory` until it is closed, and never retries.
@@ -176,7 +179,7 @@ public final class Handle<E extends Engine<E>> implements Calls<E> {
                 }
                 outage = outage != null ? outage : new Outage(name, timeout);
                 if (e instanceof CapacityException && attachment != null) {
-                    if (outage.isOver() || !makeRoom(sweeps, attachment)) {
+                    if (outage.isOver() || !(shed(attachment) || makeRoom(sweeps, attachment))) {
                         throw e;
                     }
                 } else {
@@ -207,6 +210,28 @@ public final class Handle<E extends Engine<E>> implements Calls<E> {
         }
     }
 
+    /// Has the structure drop what has expired, and gives that back with the leases that could still see it.
+    ///
+    /// @return whether the operation that lacked memory on `failed` should run again
+    private boolean shed(Attachment<E> failed) {
+        long startNanos = SystemSources.NANOS.getAsLong();
+        if (startNanos - shedFromNanos < 0 || !failed.enter()) {
+            return false;
+        }
+        try {
+            if (apply(failed, timeout.dividedBy(2), Engine::shed)) {
+                failed.retireAndClose();
+                failed.awaitClosed(CLOSE_WAIT);
+                return true;
+            }
+        } catch (LeaseException | StaleAccess _) {
+            // The operation itself has had no effect, and reports its own failure.
+        }
+        long endNanos = SystemSources.NANOS.getAsLong();
+        shedFromNanos = endNanos + SHED_PAUSE_FACTOR * (endNanos - startNanos);
+        return false;
+    }
+
     /// Gives back all that the handle holds, and sweeps if that may free more.
     ///
     /// @return whether the operation that lacked memory on `failed` should run again
@@ -227,13 +252,6 @@ public final class Handle<E extends Engine<E>> implements Calls<E> {
     public <T extends @Nullable Object> T recurring(Function<E, T> step) {
         Attachment<E> attachment = enter();
         attachment.noteChores();
-        return apply(attachment, step, (engine, function) -> function.apply(engine));
-    }
-
-    /// Applies `step` once for a client, which waits and makes room itself if this fails.
-    public <T extends @Nullable Object> T once(Function<E, T> step) {
-        Attachment<E> attachment = enter();
-        attachment.noteUse();
         return apply(attachment, step, (engine, function) -> function.apply(engine));
     }
 

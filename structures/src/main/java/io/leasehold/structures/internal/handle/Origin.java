@@ -21,31 +21,16 @@ public final class Origin {
     private final RemoteHeap heap;
     private final Protection protection;
     private final LeaseTerms terms;
-    private final boolean isDelegated;
     /// All memories number their leases together, so what one has cached tells the next which of its leases are old enough.
     private final AtomicLong grants = new AtomicLong();
     /// The root's node asks for sweeps in its responses to heartbeats, so an idle handle stays connected to that one node.
     private final AtomicReference<@Nullable SessionHold> atRoot = new AtomicReference<>();
 
     public Origin(Session session, RemoteHeap heap, Protection protection, LeaseTerms terms) {
-        this(session, heap, protection, terms, false);
-    }
-
-    /// The origin of a [Service]. Its handle reads no long blocks, and leaves sweeps to the client.
-    public static Origin delegated(Session delegate, RemoteHeap heap, LeaseTerms terms) {
-        return new Origin(delegate, heap, Protection.STRUCTURE, terms, true);
-    }
-
-    private Origin(Session session, RemoteHeap heap, Protection protection, LeaseTerms terms, boolean isDelegated) {
-        this.isDelegated = isDelegated;
         this.session = session;
         this.heap = heap;
         this.protection = protection;
         this.terms = terms;
-    }
-
-    boolean isDelegated() {
-        return isDelegated;
     }
 
     /// The name of the structure's heap, which in a cluster no other structure has had.
@@ -59,11 +44,7 @@ public final class Origin {
     HeapMemory attach(HeapEvents events) {
         Session now = session.successor(Duration.ZERO);
         holdAtRoot(heap.in(now).keepConnected());
-        HeapMemory memory = attach(now, protection, events);
-        if (isDelegated && memory instanceof LeasedMemory leased) {
-            leased.limitReads(2 * StructureCalls.ENTRY_BYTES_MAX);
-        }
-        return memory;
+        return attach(now, protection, events);
     }
 
     /// A sweep reads all of the structure, so leases on single blocks would only make it slow.

@@ -1,14 +1,15 @@
 package io.leasehold.structures.internal.handle;
 
+import io.leasehold.lease.internal.resident.GrowingBuffer;
 import java.nio.ByteBuffer;
 
-/// A handle inside the node, which runs the operations that one client sends. Thread-safe.
+/// The resident engine of one structure, which runs the operations of all its clients inside the node. One thread at a time uses it.
 public interface Service {
-    /// Runs the operations and returns their results. Unless what it throws is in doubt, nothing has changed.
+    /// Runs the operations, and appends their results.
     ///
+    /// @param operations has an array without an offset
     /// @param mayWrite false for a query
-    byte[] serve(ByteBuffer operations, boolean mayWrite);
-
-    /// Gives back what the handle holds.
-    void close();
+    /// @throws io.leasehold.lease.internal.resident.Declined only if nothing has changed
+    /// @throws java.nio.BufferUnderflowException if the operations are cut short; then nothing has changed either
+    void serve(ByteBuffer operations, boolean mayWrite, GrowingBuffer results);
 }

@@ -6,7 +6,6 @@ import java.lang.foreign.MemorySegment;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -51,8 +50,6 @@ public final class StructureCalls {
     public static final int ENTRY_BYTES_MAX = 16 << 10;
     /// A batch of the longest entries fits twice.
     public static final int REQUEST_BYTES_MAX = 2 << 20;
-    /// How long the node tries an operation before it declines it.
-    public static final Duration NODE_TIMEOUT = Duration.ofSeconds(1);
 
     private StructureCalls() {
     }
@@ -65,9 +62,15 @@ public final class StructureCalls {
         return description.array();
     }
 
-    /// Reads the next codec of a description, as one of that name which passes bytes through.
-    public static Codec<byte[]> getCodec(ByteBuffer description) {
-        return rawCodec(new String(getBytes(description), StandardCharsets.UTF_8));
+    /// Reads the name of the next codec of a description.
+    public static String getName(ByteBuffer description) {
+        int length = skipBytes(description);
+        return new String(description.array(), description.position() - length, length, StandardCharsets.UTF_8);
+    }
+
+    /// The length of a query or an update before its operations.
+    public static int headerBytes(boolean isUpdate) {
+        return isUpdate ? 3 + 2 * Long.BYTES : 2 + Long.BYTES;
     }
 
     /// A codec of that name which passes bytes through.
@@ -79,23 +82,31 @@ public final class StructureCalls {
         return ArrayCodec.encode(codec, value);
     }
 
-    public static int sizeOf(byte[] bytes) {
+    private static int sizeOf(byte[] bytes) {
         return Integer.BYTES + bytes.length;
     }
 
-    public static void putBytes(ByteBuffer into, byte[] bytes) {
+    private static void putBytes(ByteBuffer into, byte[] bytes) {
         into.putInt(bytes.length).put(bytes);
     }
 
-    /// Reads what [#putBytes] wrote, and throws [BufferUnderflowException] if it is cut short.
-    public static byte[] getBytes(ByteBuffer from) {
+    /// Writes the length of `bytes`, and returns the room behind it.
+    ///
+    /// @param whole the array of `into`
+    public static MemorySegment putRoom(ByteBuffer into, MemorySegment whole, int length) {
+        int start = into.putInt(length).position();
+        into.position(start + length);
+        return whole.asSlice(start, length);
+    }
+
+    /// Passes `bytes` and returns their length, or throws [BufferUnderflowException] if they are cut short.
+    public static int skipBytes(ByteBuffer from) {
         int length = from.getInt();
         if (length < 0 || length > from.remaining()) {
             throw new BufferUnderflowException();
         }
-        byte[] bytes = new byte[length];
-        from.get(bytes);
-        return bytes;
+        from.position(from.position() + length);
+        return length;
     }
 
     private record RawCodec(String name) implements Codec<byte[]> {

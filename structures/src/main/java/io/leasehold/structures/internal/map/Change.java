@@ -3,9 +3,9 @@ package io.leasehold.structures.internal.map;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.internal.map.state.LocationCache;
+import io.leasehold.structures.internal.value.Expected;
 import io.leasehold.structures.internal.value.Stored;
 import java.lang.foreign.MemorySegment;
-import java.nio.ByteBuffer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -32,6 +32,28 @@ public final class Change<V> implements Intent<V> {
         Kind(Action present, Action absent) {
             this.present = present;
             this.absent = absent;
+        }
+
+        Action action(boolean isPresent) {
+            return isPresent ? present : absent;
+        }
+
+        boolean writes() {
+            return present != Action.KEEP || absent != Action.KEEP;
+        }
+
+        /// Whether it may store a value.
+        boolean hasValue() {
+            return present == Action.WRITE || absent == Action.WRITE;
+        }
+
+        boolean readsValue() {
+            return this != CONTAINS && this != SET && this != DELETE;
+        }
+
+        /// Whether it changes only an entry with an expected value.
+        boolean compares() {
+            return this == REPLACE_EQUAL || this == REMOVE_EQUAL;
         }
     }
 
@@ -150,19 +172,14 @@ public final class Change<V> implements Intent<V> {
         return kind;
     }
 
-    /// Whether it may store its value.
-    boolean hasValue() {
-        return kind.present == Action.WRITE || kind.absent == Action.WRITE;
-    }
-
     /// Whether it changes an entry that is there.
     boolean changesPresent() {
         return kind.present != Action.KEEP;
     }
 
-    /// Whether it tests the value, which takes the caller's codec.
-    boolean isConditional() {
-        return expected != null;
+    /// An encoding with which an entry is sure to be changed, if the kind [compares][Kind#compares()] and one is known.
+    @Nullable MemorySegment expectedBytes() {
+        return kind.compares() && expected instanceof Expected known ? known.bytes() : null;
     }
 
     @Override
@@ -190,11 +207,6 @@ public final class Change<V> implements Intent<V> {
             into.set(slot, word, blockBytes, since);
         }
         return once;
-    }
-
-    /// Writes where the entry is; the word is 0 if that is unknown.
-    void putLocation(ByteBuffer into) {
-        into.putLong(word).putLong(slot).putInt(blockBytes);
     }
 
     /// Whether it only asks for the value.
@@ -225,12 +237,12 @@ public final class Change<V> implements Intent<V> {
 
     @Override
     public boolean writes() {
-        return kind.present != Action.KEEP || kind.absent != Action.KEEP;
+        return kind.writes();
     }
 
     @Override
     public boolean readsValue() {
-        return kind != Kind.CONTAINS && kind != Kind.SET && kind != Kind.DELETE;
+        return kind.readsValue();
     }
 
     @Override

@@ -7,6 +7,7 @@ import io.leasehold.structures.internal.map.KeyLine.State;
 import io.leasehold.structures.internal.map.state.MapCodecs;
 import io.leasehold.structures.internal.memory.Durations;
 import io.leasehold.structures.internal.memory.FormatUpgrade;
+import io.leasehold.structures.internal.value.Expected;
 import io.leasehold.structures.internal.value.Stored;
 import java.nio.ByteBuffer;
 import java.util.Objects;
@@ -162,9 +163,9 @@ public final class HotKeys<K, V> {
             if (base == null) {
                 change = last == null ? Change.contains(values) : Change.putIfAbsent(values, last.value(), lifeNanos);
             } else if (last == null) {
-                change = Change.remove(values, base::hasBytes);
+                change = Change.remove(values, Expected.exactly(base));
             } else {
-                Change<V> replace = Change.replace(values, base::hasBytes, last.value(), lifeNanos);
+                Change<V> replace = Change.replace(values, Expected.exactly(base), last.value(), lifeNanos);
                 Change<V> earlier = lifeNanos == 0 ? line.commitOf(base) : null;
                 change = earlier == null ? replace : replace.after(earlier, base);
             }

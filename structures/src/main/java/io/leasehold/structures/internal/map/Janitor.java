@@ -8,10 +8,13 @@ import io.leasehold.structures.internal.map.layout.HashBits;
 import io.leasehold.structures.internal.map.layout.KeyValueBlock;
 import io.leasehold.structures.internal.map.layout.MapRoot;
 import io.leasehold.structures.internal.map.layout.SlotWord;
+import io.leasehold.structures.internal.map.layout.SubtableShape;
+import io.leasehold.structures.internal.map.resident.ResidentMap.Expired;
 import io.leasehold.structures.internal.map.resize.Resizer;
 import io.leasehold.structures.internal.map.state.MapContext;
 import io.leasehold.structures.internal.map.state.SizeCounters;
 import io.leasehold.structures.internal.memory.Access;
+import io.leasehold.structures.internal.memory.Durations;
 import io.leasehold.structures.internal.memory.Exclusive;
 import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.memory.RetryBudget;
@@ -25,7 +28,8 @@ import java.util.function.LongSupplier;
 /// Removes entries that have expired: a role that one client at a time has, by an exclusive lease on the janitor's words in the
 /// root of the map. If it dies, another takes over where it was, when the lease has ended and the next round is due.
 ///
-/// A round looks at [#SLOTS_PER_ROUND] slots at most, or at one subtable, and then rests: `due` says until when, for everybody.
+/// A round looks at [#SLOTS_PER_ROUND] slots, or at one subtable, and goes on for as long as a tenth of the entries that it has lately seen
+/// had expired. Then it rests: `due` says until when, for everybody. A handle that makes calls has the node clean each subtable.
 /// An entry is removed by a CAS of the very word that led to its expired block, so one that lost the role without knowing does no
 /// harm. For one thread at a time.
 public final class Janitor {
@@ -33,11 +37,16 @@ public final class Janitor {
     public static final long NOT_NOW = -1;
     public static final int SLOTS_PER_ROUND = 8192;
     private static final int GROUP = 64;
+    private static final long CURSOR_MASK = (1L << HashBits.DEPTH_MAX) - 1;
+    private static final int BACKLOG_PART = 10;
+    /// A sweep waits for the round, however long the pause is.
+    private static final long ROUND_NANOS_MAX = 1_000_000_000;
     private static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG.withOrder(ByteOrder.LITTLE_ENDIAN);
 
     private final MapContext<?, ?> context;
     private final Memory memory;
     private final Resizer resizer;
+    private final MapCalls<?, ?> calls;
     private final long pauseNanos;
     private final SubtableReader subtable;
     private final boolean confirms;
@@ -46,9 +55,10 @@ public final class Janitor {
     private final int[] blockBytes = new int[GROUP];
     private final int[] steps = new int[GROUP];
 
-    public Janitor(MapContext<?, ?> context, Resizer resizer) {
-        this.context = context;
-        this.resizer = resizer;
+    public Janitor(MapEngine<?, ?> map) {
+        context = map.context();
+        resizer = map.resizer();
+        calls = map.driver().calls();
         memory = context.memory();
         pauseNanos = context.options().janitorPause().toNanos();
         subtable = new SubtableReader(context);
@@ -92,26 +102,51 @@ public final class Janitor {
 
     private long round(Exclusive role, RetryBudget budget) {
         role.writeWord(root().janitorDueAddress(), context.expiry().now() + pauseNanos);
+        long endNanos = memory.clock().getAsLong() + Math.min(ROUND_NANOS_MAX, pauseNanos * 3 / 4);
         long cursor = word(root().janitorAddress());
-        long removed = 0;
-        int slots = 0;
+        long total = 0;
+        long removed;
+        long entries;
         do {
-            long suffix = SubtableReader.suffix(cursor);
-            removed += retrying(budget, () -> clean(suffix, budget));
-            cursor = subtable.behind(cursor);
+            removed = 0;
+            entries = 0;
+            int slots = 0;
+            do {
+                Expired expired = clean(cursor, budget);
+                removed += expired.removed();
+                entries += expired.entries();
+                cursor = SubtableReader.behind(cursor, expired.depth());
+                slots += context.shape().slots();
+            } while (slots + context.shape().slots() <= SLOTS_PER_ROUND && cursor != 0);
             role.writeWord(root().janitorAddress(), cursor);
-            slots += context.shape().slots();
-        } while (slots + context.shape().slots() <= SLOTS_PER_ROUND && cursor != 0);
-        return removed;
+            total += removed;
+        } while (cursor != 0 && removed * BACKLOG_PART > entries && memory.clock().getAsLong() - endNanos < 0);
+        return total;
+    }
+
+    /// Cleans the whole map for a write that lacks memory, without taking the role. Returns whether it has removed anything.
+    boolean shed(Duration limit) {
+        if (!context.expiry().isInUse() && !isAnnounced()) {
+            return false;
+        }
+        long endNanos = memory.clock().getAsLong() + Durations.nanos(limit);
+        // The entries behind the cursor have waited longest.
+        long start = retrying(context.budget("cleaning"), () -> word(root().janitorAddress())) & CURSOR_MASK;
+        long removed = 0;
+        for (long passed = 0; passed <= CURSOR_MASK && memory.clock().getAsLong() - endNanos < 0;) {
+            long cursor = (start + passed) & CURSOR_MASK;
+            Expired expired = clean(cursor, context.budget("cleaning"));
+            removed += expired.removed();
+            passed += ((SubtableReader.behind(cursor, expired.depth()) - cursor - 1) & CURSOR_MASK) + 1;
+        }
+        return removed > 0;
     }
 
     /// Cleans the subtable at `cursor` without taking the role, so it writes nothing to a map in which nothing has expired.
     ///
     /// @return the cursor of the next subtable
     long sample(long cursor) {
-        RetryBudget budget = context.budget("cleaning");
-        retrying(budget, () -> clean(SubtableReader.suffix(cursor), budget));
-        return subtable.behind(cursor);
+        return SubtableReader.behind(cursor, clean(cursor, context.budget("cleaning")).depth());
     }
 
     /// An idle handle holds no leases, and an access has to start over after it acquires one.
@@ -139,8 +174,18 @@ public final class Janitor {
         }
     }
 
-    /// Removes what has expired in the subtable with the keys of `suffix`.
-    private long clean(long suffix, RetryBudget budget) {
+    /// Removes what has expired in the subtable at `cursor`.
+    private Expired clean(long cursor, RetryBudget budget) {
+        long suffix = SubtableReader.suffix(cursor);
+        Expired called = calls.expire(suffix);
+        if (called != null) {
+            return called;
+        }
+        long removed = retrying(budget, () -> cleanOneSidedly(suffix, budget));
+        return new Expired(subtable.depth(), SubtableShape.entries(subtable.words()), (int) removed);
+    }
+
+    private long cleanOneSidedly(long suffix, RetryBudget budget) {
         long removed = 0;
         try (Access access = memory.access()) {
             subtable.read(access, suffix, budget);

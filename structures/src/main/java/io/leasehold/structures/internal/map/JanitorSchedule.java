@@ -93,6 +93,6 @@ public final class JanitorSchedule {
 
     /// A janitor holds the image of a subtable, which an idle handle should not keep.
     private static Janitor janitor(MapEngine<?, ?> map) {
-        return new Janitor(map.context(), map.resizer());
+        return new Janitor(map);
     }
 }

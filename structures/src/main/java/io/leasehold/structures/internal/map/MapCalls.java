@@ -1,145 +1,160 @@
 package io.leasehold.structures.internal.map;
 
+import io.leasehold.lease.internal.resident.ResidentCaller;
+import io.leasehold.structures.Codec;
 import io.leasehold.structures.internal.handle.CallLink;
 import io.leasehold.structures.internal.handle.StructureCalls;
-import io.leasehold.structures.internal.map.layout.SlotWord;
+import io.leasehold.structures.internal.map.resident.ResidentMap.Expired;
 import io.leasehold.structures.internal.map.state.ExpiryClock;
-import io.leasehold.structures.internal.map.state.LocationCache;
 import io.leasehold.structures.internal.map.state.MapContext;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Has the node run those operations of a map that would take more than one round trip. [MapService] is the other end. Thread-safe.
+/// Has the node run the operations of a map. [MapService] is the other end. Thread-safe.
 ///
 /// ```
-/// operations = time count:u8 (kind:u8 life:u64 key:bytes value:bytes)*
+/// operations = time count:u8 (kind:u8 life:u64 key:bytes value:bytes [expected:bytes])*
 /// results    = time (outcome:u8 word:u64 slot:u64 blockBytes:u32 previous:bytes)*
+/// expiry     = time 0:u8 suffix:u32        results = time depth:u8 entries:u32 removed:u32
 /// time       = 0:u8 0:u64 | 1:u8 nanos:u64
 /// ```
-/// The results say where each entry is, with the bucket in the low bits of `slot`. The next operation on its key then takes one round trip
-/// without the node's help. While cached locations are often stale, all operations are called.
+/// The results say where each entry is, which only 0.2.0 clients use. A 0.2.0 node takes 64 operations at most, and neither the two kinds
+/// with an expected value nor an expiry.
 final class MapCalls<K, V> {
     /// The code of a kind is its index here.
     static final List<Change.Kind> KINDS = List.of(Change.Kind.GET, Change.Kind.CONTAINS, Change.Kind.PUT, Change.Kind.SET,
-            Change.Kind.PUT_IF_ABSENT, Change.Kind.REPLACE, Change.Kind.REMOVE, Change.Kind.DELETE);
+            Change.Kind.PUT_IF_ABSENT, Change.Kind.REPLACE, Change.Kind.REMOVE, Change.Kind.DELETE, Change.Kind.REPLACE_EQUAL,
+            Change.Kind.REMOVE_EQUAL);
+    /// In place of a count.
+    static final int EXPIRE = 0;
+
     static final byte NOT_RUN = 0;
     static final byte ABSENT = 1;
     static final byte PRESENT = 2;
+    /// The entry has other bytes than the expected ones, and the result holds them.
+    static final byte DIFFERENT = 3;
+
     static final int TIME_BYTES = 1 + Long.BYTES;
-    static final byte[] NO_VALUE = {};
+    private static final int LOCATION_BYTES = 2 * Long.BYTES + Integer.BYTES;
+    /// Without the previous value itself.
+    static final int RESULT_BYTES = 1 + LOCATION_BYTES + Integer.BYTES;
+    private static final int OPERATION_BYTES = 1 + Long.BYTES + 2 * Integer.BYTES;
+    private static final int OPERATIONS_MAX = 255;
+    /// A request takes no further operation after so many bytes.
+    private static final int FULL_BYTES = ResidentCaller.REQUEST_BYTES_MAX - 4 * StructureCalls.ENTRY_BYTES_MAX;
+    /// A call keeps three numbers for each operation: its index in the batch, and the lengths of its key and its value.
+    private static final int PLAN_INTS = 3;
 
     private final MapContext<K, V> context;
+    private final Codec<K> keyCodec;
+    private final Codec<V> valueCodec;
     private final CallLink link;
-
-    private final class Called {
-        final Change<V> change;
-        final byte[] key;
-        final long tag;
-        byte[] value = NO_VALUE;
-
-        Called(Change<V> change, byte[] key) {
-            this.change = change;
-            this.key = key;
-            tag = context.locations().tag(key, 0, key.length);
-        }
-    }
 
     MapCalls(MapContext<K, V> context, CallLink link) {
         this.context = context;
+        keyCodec = context.codecs().keys();
+        valueCodec = context.codecs().values();
         this.link = link;
     }
 
-    boolean isUsed() {
-        return link.isUsed();
+    /// See [CallLink#isReady].
+    boolean isReady(boolean writes, int operations) {
+        return link.isReady(writes, operations);
     }
 
-    /// Runs some, all or none of the changes with one call. Those that have their result are done afterwards.
-    void run(List<K> keys, List<Change<V>> changes) {
-        List<Called> called = new ArrayList<>(keys.size());
-        LocationCache.Location location = new LocationCache.Location();
-        boolean gains = link.isForced() || context.locations().misses().isHigh();
-        for (int i = 0; i < keys.size(); i++) {
-            Called one = admit(keys.get(i), changes.get(i));
-            if (one != null) {
-                called.add(one);
-                gains = gains || !takesOneRoundTrip(one, location);
+    /// Runs some, all or none of the changes from `from` to before `to`, after [#isReady]. Those that have their result are done afterwards.
+    void run(List<K> keys, List<Change<V>> changes, int from, int to) {
+        int[] plan = new int[PLAN_INTS * Math.min(to - from, link.hasEngine() ? OPERATIONS_MAX : MapDriver.BATCH_KEYS)];
+        for (int next = from; next < to;) {
+            int planned = 0;
+            int bytes = 0;
+            boolean isUpdate = false;
+            for (; next < to && planned < plan.length && bytes < FULL_BYTES; next++) {
+                int more = plan(keys.get(next), changes.get(next), plan, planned);
+                if (more > 0) {
+                    plan[planned] = next;
+                    planned += PLAN_INTS;
+                    bytes += more;
+                    isUpdate |= changes.get(next).writes();
+                }
             }
-        }
-        if (gains && !called.isEmpty() && link.isReady()) {
-            CallLink.Response response = link.call(encode(called), called.stream().anyMatch(one -> one.change.writes()));
-            if (response != null) {
-                take(called, response);
+            ByteBuffer results = planned == 0 ? null : link.call(encode(keys, changes, plan, planned, bytes, isUpdate), isUpdate);
+            if (results == null) {
+                return;
             }
+            int taken = take(changes, plan, planned, results);
+            if (taken == 0) {
+                link.backOff();
+                return;
+            }
+            next = taken < planned ? plan[taken] : next;
         }
     }
 
-    private boolean takesOneRoundTrip(Called one, LocationCache.Location location) {
-        return context.locations().find(one.tag, location) && context.isWorthTrying(location) && (!one.change.writes()
-                || (one.change.isEager() && context.memory().mayRely(SlotWord.address(location.word()), location.since())));
-    }
-
-    private @Nullable Called admit(K key, Change<V> change) {
-        if (change.isDone() || change.isConditional()) {
-            return null;
+    /// Notes the lengths of an operation, and returns what it takes of a request; 0 if it is not to be called.
+    private int plan(K key, Change<V> change, int[] plan, int at) {
+        MemorySegment expected = change.expectedBytes();
+        if (change.isDone() || (change.kind().compares() && (expected == null || !link.hasEngine()))) {
+            return 0;
         }
         MemorySegment stored = change.storedKey();
-        long bytes = stored != null ? stored.byteSize() : context.codecs().keys().encodedBytes(key);
-        bytes += change.hasValue() ? context.codecs().values().encodedBytes(change.value()) : 0;
-        if (bytes > StructureCalls.ENTRY_BYTES_MAX) {
-            return null;
-        }
-        return new Called(change,
-                stored != null ? stored.toArray(ValueLayout.JAVA_BYTE) : StructureCalls.encode(context.codecs().keys(), key));
+        plan[at + 1] = stored != null ? (int) stored.byteSize() : keyCodec.encodedBytes(key);
+        plan[at + 2] = change.kind().hasValue() ? valueCodec.encodedBytes(change.value()) : 0;
+        long entryBytes = (long) plan[at + 1] + plan[at + 2];
+        long expectedBytes = expected == null ? 0 : Integer.BYTES + expected.byteSize();
+        return Math.min(plan[at + 1], plan[at + 2]) < 0 || Math.max(entryBytes, expectedBytes) > StructureCalls.ENTRY_BYTES_MAX ? 0
+                : (int) (OPERATION_BYTES + entryBytes + expectedBytes);
     }
 
-    private byte[] encode(List<Called> called) {
-        int bytes = TIME_BYTES + 1;
-        for (Called one : called) {
-            one.value = one.change.hasValue() ? StructureCalls.encode(context.codecs().values(), one.change.value()) : NO_VALUE;
-            bytes += 1 + Long.BYTES + StructureCalls.sizeOf(one.key) + StructureCalls.sizeOf(one.value);
-            if (one.change.hasValue() && one.change.lifeNanos() != 0) {
-                // The handle's janitor has to know, also if the response is lost.
-                context.expiry().advanceTo(context.expiry().now());
-            }
-        }
-        ByteBuffer operations = ByteBuffer.allocate(bytes);
-        putTime(operations, context.expiry());
-        operations.put((byte) called.size());
-        for (Called one : called) {
-            operations.put((byte) KINDS.indexOf(one.change.kind())).putLong(one.change.lifeNanos());
-            StructureCalls.putBytes(operations, one.key);
-            StructureCalls.putBytes(operations, one.value);
-        }
-        return operations.array();
-    }
-
-    private void take(List<Called> called, CallLink.Response response) {
-        ByteBuffer results = response.results();
-        getTime(results, context.expiry());
-        LocationCache.Location location = new LocationCache.Location();
-        RuntimeException failure = null;
-        for (Called one : called) {
-            byte outcome = results.get();
-            long word = results.getLong();
-            long slot = results.getLong();
-            int blockBytes = results.getInt();
-            byte[] previous = StructureCalls.getBytes(results);
-            if (outcome == NOT_RUN) {
-                link.backOff();
-                continue;
-            }
-            noteMiss(one, slot, word, location);
-            if (word == 0) {
-                context.locations().remove(one.tag);
+    private ByteBuffer encode(List<K> keys, List<Change<V>> changes, int[] plan, int planned, int bytes, boolean isUpdate) {
+        ByteBuffer request = CallLink.newRequest(isUpdate, TIME_BYTES + 1 + bytes);
+        MemorySegment whole = MemorySegment.ofArray(request.array());
+        int timeAt = request.position();
+        request.position(timeAt + TIME_BYTES).put((byte) (planned / PLAN_INTS));
+        for (int i = 0; i < planned; i += PLAN_INTS) {
+            Change<V> change = changes.get(plan[i]);
+            request.put((byte) KINDS.indexOf(change.kind())).putLong(change.lifeNanos());
+            MemorySegment stored = change.storedKey();
+            MemorySegment key = StructureCalls.putRoom(request, whole, plan[i + 1]);
+            if (stored != null) {
+                key.copyFrom(stored);
             } else {
-                context.locations().put(one.tag, slot, word, blockBytes, response.since());
+                keyCodec.encode(keys.get(plan[i]), key);
             }
+            if (change.kind().hasValue()) {
+                valueCodec.encode(change.value(), StructureCalls.putRoom(request, whole, plan[i + 2]));
+                if (change.lifeNanos() != 0) {
+                    // The handle's janitor has to know, also if the response is lost.
+                    context.expiry().note();
+                }
+            } else {
+                request.putInt(0);
+            }
+            MemorySegment expected = change.expectedBytes();
+            if (expected != null) {
+                StructureCalls.putRoom(request, whole, (int) expected.byteSize()).copyFrom(expected);
+            }
+        }
+        putTime(request.position(timeAt));
+        return request;
+    }
+
+    /// Returns how much of the plan the node has run, up to the first operation that it has not.
+    private int take(List<Change<V>> changes, int[] plan, int planned, ByteBuffer results) {
+        getTime(results);
+        RuntimeException failure = null;
+        int taken = planned;
+        for (int i = 0; i < planned; i += PLAN_INTS) {
+            byte outcome = results.get();
+            int length = StructureCalls.skipBytes(results.position(results.position() + LOCATION_BYTES));
             try {
-                conclude(one.change, outcome == PRESENT ? previous : null);
+                if (outcome == NOT_RUN) {
+                    taken = Math.min(taken, i);
+                } else {
+                    conclude(changes.get(plan[i]), outcome, results, length);
+                }
             } catch (RuntimeException e) {
                 failure = MapDriver.joined(failure, e);
             }
@@ -147,38 +162,53 @@ final class MapCalls<K, V> {
         if (failure != null) {
             throw failure;
         }
+        return taken;
     }
 
-    /// A response shows at no cost whether the cached location would have been right. After a write only its position can tell.
-    private void noteMiss(Called one, long slot, long word, LocationCache.Location location) {
-        if (word != 0 && context.locations().find(one.tag, location)) {
-            context.locations().misses().note(location.hasPositionOf(slot) && (one.change.writes() || location.word() == word));
-        }
-    }
-
-    private static void conclude(Change<?> change, byte @Nullable [] previous) {
-        try {
-            if (previous == null) {
-                change.absent();
-            } else {
-                change.present(MemorySegment.ofArray(previous));
-            }
+    private static void conclude(Change<?> change, byte outcome, ByteBuffer results, int length) {
+        if (outcome == ABSENT) {
+            change.absent();
             change.done();
+            return;
+        }
+        MemorySegment expected = change.expectedBytes();
+        MemorySegment value = expected != null && outcome == PRESENT ? expected
+                : MemorySegment.ofArray(results.array()).asSlice(results.position() - length, length);
+        try {
+            // An equal value may have other bytes. The one-sided engine changes it then.
+            if (change.present(value) == Intent.Action.KEEP || outcome == PRESENT) {
+                change.done();
+            }
         } catch (RuntimeException e) {
-            throw change.changesPresent() ? Change.withoutPrevious(e) : e;
+            throw outcome == PRESENT && change.changesPresent() ? Change.withoutPrevious(e) : e;
         }
     }
 
-    static void putTime(ByteBuffer into, ExpiryClock expiry) {
-        boolean isInUse = expiry.isInUse();
-        into.put((byte) (isInUse ? 1 : 0)).putLong(isInUse ? expiry.now() : 0);
+    /// Has the node remove what has expired in the subtable of `suffix`, if this handle's writes would be calls.
+    @Nullable Expired expire(long suffix) {
+        if (!link.hasEngine() || !link.isOpen()) {
+            return null;
+        }
+        ByteBuffer results = link.call(putTime(CallLink.newRequest(true, TIME_BYTES + 1 + Integer.BYTES)).put((byte) EXPIRE)
+                .putInt((int) suffix), true);
+        if (results == null) {
+            return null;
+        }
+        getTime(results);
+        return new Expired(results.get(), results.getInt(), results.getInt());
     }
 
-    static void getTime(ByteBuffer from, ExpiryClock expiry) {
+    private ByteBuffer putTime(ByteBuffer into) {
+        ExpiryClock expiry = context.expiry();
+        boolean isInUse = expiry.isInUse();
+        return into.put((byte) (isInUse ? 1 : 0)).putLong(isInUse ? expiry.now() : 0);
+    }
+
+    private void getTime(ByteBuffer from) {
         boolean isInUse = from.get() != 0;
         long nanos = from.getLong();
         if (isInUse) {
-            expiry.advanceTo(nanos);
+            context.expiry().advanceTo(nanos);
         }
     }
 }

@@ -46,6 +46,10 @@ public final class MapDriver<K, V> {
         this.resizer = resizer;
     }
 
+    MapCalls<K, V> calls() {
+        return calls;
+    }
+
     private Run borrow() {
         Run pooled = idle.take();
         return pooled != null ? pooled : new Run();
@@ -56,11 +60,8 @@ public final class MapDriver<K, V> {
     /// @param name of the operation, for messages
     public <I extends Intent<V>> I run(String name, K key, I intent) {
         Intent<V> wanted = intent;
-        if (calls.isUsed() && wanted instanceof Change<V> change) {
-            calls.run(List.of(key), List.of(change));
-            if (change.isDone()) {
-                return intent;
-            }
+        if (wanted instanceof Change<V> change && calls.isReady(change.writes(), 1) && call(key, change)) {
+            return intent;
         }
         Run run = borrow();
         try {
@@ -71,10 +72,31 @@ public final class MapDriver<K, V> {
         }
     }
 
+    private boolean call(K key, Change<V> change) {
+        calls.run(List.of(key), List.of(change), 0, 1);
+        return change.isDone();
+    }
+
+    /// Returns whether the node has carried out all of the changes.
+    private boolean call(List<K> keys, List<Change<V>> changes, int first, int end) {
+        boolean writes = false;
+        for (int i = first; i < end && !writes; i++) {
+            writes = changes.get(i).writes();
+        }
+        if (!calls.isReady(writes, end - first)) {
+            return false;
+        }
+        calls.run(keys, changes, first, end);
+        return changes.subList(first, end).stream().allMatch(Change::isDone);
+    }
+
     /// The value of an entry, if there is one.
     public @Nullable V get(K key) {
-        if (calls.isUsed()) {
-            return run("get", key, Change.get(context.codecs().values())).previous();
+        if (calls.isReady(false, 1)) {
+            Change<V> get = Change.get(context.codecs().values());
+            if (call(key, get)) {
+                return get.previous();
+            }
         }
         Run run = borrow();
         try {
@@ -99,6 +121,9 @@ public final class MapDriver<K, V> {
     /// Carries out any number of changes, in any order. An insertion that needs a split is postponed, and the batches behind it go on while
     /// another thread splits. After a failure, any of the changes may be left undone.
     public void load(String name, List<K> keys, List<Change<V>> changes) {
+        if (call(keys, changes, 0, keys.size())) {
+            return;
+        }
         try (BackgroundSplits splits = new BackgroundSplits(context, resizer)) {
             for (int from = 0; from < keys.size(); from += BATCH_KEYS) {
                 runBatch(name, keys, changes, from, Math.min(keys.size(), from + BATCH_KEYS), splits);
@@ -111,8 +136,8 @@ public final class MapDriver<K, V> {
     }
 
     private void runBatch(String name, List<K> keys, List<Change<V>> changes, int first, int end, @Nullable BackgroundSplits splits) {
-        if (calls.isUsed()) {
-            calls.run(keys.subList(first, end), changes.subList(first, end));
+        if (call(keys, changes, first, end)) {
+            return;
         }
         long all = 0;
         for (int i = first; i < end; i++) {

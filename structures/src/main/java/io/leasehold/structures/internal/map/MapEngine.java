@@ -8,6 +8,7 @@ import io.leasehold.structures.internal.map.resize.Resizer;
 import io.leasehold.structures.internal.map.state.MapContext;
 import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.memory.Sweeper;
+import java.time.Duration;
 
 /// The operations of a map on one memory. Thread-safe.
 public record MapEngine<K, V>(MapContext<K, V> context, Resizer resizer, CallLink link, MapDriver<K, V> driver)
@@ -38,6 +39,11 @@ public record MapEngine<K, V>(MapContext<K, V> context, Resizer resizer, CallLin
     @Override
     public MapEngine<K, V> on(Memory memory) {
         return of(context.on(memory), link.on(memory));
+    }
+
+    @Override
+    public boolean shed(Duration limit) {
+        return new Janitor(this).shed(limit);
     }
 
     @Override

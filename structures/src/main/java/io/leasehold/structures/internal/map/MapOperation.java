@@ -481,9 +481,6 @@ final class MapOperation<K, V> {
         long word = access.data(position + 1).get(LONG, 0);
         boolean isSame = word == location.word() && KeyValueBlock.holdsKey(found)
                 && view.isKeyIntact() && block.hasKeyOf(found);
-        if (!hasMissed) {
-            context.locations().misses().note(isSame);
-        }
         if (!isSame || intent().readsValue() && !view.isValueIntact()) {
             return afterMiss(word);
         }
@@ -690,9 +687,6 @@ final class MapOperation<K, V> {
     /// @param all whether all steps of the doorbell were carried out
     private MapStep takeDecision(Access access, boolean all) {
         boolean hasWon = swap.take(access, all);
-        if (isUnseen) {
-            context.locations().misses().note(hasWon);
-        }
         if (hasWon) {
             return won(access, swap.slot());
         }

@@ -1,104 +1,169 @@
 package io.leasehold.structures.internal.map;
 
-import com.google.common.base.Preconditions;
-import io.leasehold.lease.LeaseException;
-import io.leasehold.lease.OutcomeUnknownException;
-import io.leasehold.lease.RemoteHeap;
-import io.leasehold.lease.Session;
-import io.leasehold.structures.Codec;
-import io.leasehold.structures.MapOptions;
-import io.leasehold.structures.internal.handle.Handle;
-import io.leasehold.structures.internal.handle.Origin;
+import io.leasehold.lease.internal.resident.Declined;
+import io.leasehold.lease.internal.resident.GrowingBuffer;
+import io.leasehold.lease.internal.resident.ResidentMemory;
 import io.leasehold.structures.internal.handle.Service;
 import io.leasehold.structures.internal.handle.StructureCalls;
-import io.leasehold.structures.internal.map.state.MapContext;
-import io.leasehold.structures.internal.memory.leased.LeaseTerms;
+import io.leasehold.structures.internal.map.layout.BlockBuffer;
+import io.leasehold.structures.internal.map.layout.KeyValueBlock;
+import io.leasehold.structures.internal.map.resident.ResidentMap;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
-/// Runs the operations that [MapCalls] sends, with the same engine as a client and on the encoded bytes. Thread-safe.
+/// Runs the operations that [MapCalls] sends on a [ResidentMap], and reads their keys and values where they have arrived. One thread at a
+/// time uses it.
 public final class MapService implements Service {
-    private static final int RESULT_BYTES = 1 + 2 * Long.BYTES + Integer.BYTES;
-    /// Reads over the local link cost less than a cache saves.
-    private static final MapOptions OPTIONS = MapOptions.defaults().withLocationCacheEntries(0).withTimeout(StructureCalls.NODE_TIMEOUT);
+    /// An operation that loses so many races, or needs so many splits, is left to its client.
+    private static final int ATTEMPTS_MAX = 48;
+    /// The operations behind so many bytes of results are not run.
+    private static final int RESULTS_BYTES_MAX = 256 << 10;
 
-    private final Handle<MapEngine<byte[], byte[]>> handle;
+    private final ResidentMemory memory;
+    private final ResidentMap map;
+    // The time of the call. It is the call's own, so a client with a wrong one changes nothing for the others.
+    private boolean isTimed;
+    private long nowNanos;
+    // The operation at hand.
+    private Change.Kind kind = Change.Kind.GET;
+    private long lifeNanos;
+    private int keyAt;
+    private int keyBytes;
+    private int valueAt;
+    private int valueBytes;
+    private int expectedAt;
+    private int expectedBytes;
 
-    /// Opens the map in `heap`.
+    /// Opens the map in `memory`.
     ///
-    /// @param codecs the rest of its description
-    public MapService(Session delegate, RemoteHeap heap, ByteBuffer codecs) {
-        Codec<byte[]> keys = StructureCalls.getCodec(codecs);
-        Codec<byte[]> values = StructureCalls.getCodec(codecs);
-        handle = Handle.open(heap.name(), Origin.delegated(delegate, heap, LeaseTerms.DEFAULT), OPTIONS.timeout(),
-                memory -> MapEngine.of(MapContext.open(heap.name(), memory, OPTIONS, keys, values)));
+    /// @throws IllegalArgumentException if there is none with these codecs
+    public MapService(ResidentMemory memory, String keyCodec, String valueCodec) {
+        this.memory = memory;
+        map = new ResidentMap(memory, keyCodec, valueCodec);
     }
 
     @Override
-    public byte[] serve(ByteBuffer operations, boolean mayWrite) {
-        MapContext<byte[], byte[]> context = handle.engine().context();
-        MapCalls.getTime(operations, context.expiry());
-        int count = operations.get();
-        Preconditions.checkArgument(count >= 1 && count <= MapDriver.BATCH_KEYS, "%s operations in one call", count);
-        List<byte[]> keys = new ArrayList<>(count);
-        List<Change<byte[]>> changes = new ArrayList<>(count);
-        for (int i = 0; i < count; i++) {
-            Change.Kind kind = MapCalls.KINDS.get(operations.get());
-            long lifeNanos = operations.getLong();
-            byte[] key = StructureCalls.getBytes(operations);
-            byte[] value = StructureCalls.getBytes(operations);
-            Change<byte[]> change = Change.get(context.codecs().values());
-            change.become(kind, value, lifeNanos);
-            Preconditions.checkArgument(mayWrite || !change.writes(), "a query must not write");
-            Preconditions.checkArgument(key.length + value.length <= StructureCalls.ENTRY_BYTES_MAX, "the entry is too long for a call");
-            keys.add(key);
-            changes.add(change);
+    public void serve(ByteBuffer operations, boolean mayWrite, GrowingBuffer results) {
+        isTimed = operations.get() != 0;
+        long clientNanos = operations.getLong();
+        nowNanos = 0;
+        if (isTimed) {
+            long nodeNanos = memory.nanos();
+            nowNanos = clientNanos - nodeNanos > 0 ? clientNanos : nodeNanos;
         }
-        if (count == 1) {
-            handle.once(map -> map.driver().run("call", keys.getFirst(), changes.getFirst()));
+        int start = results.bytes().position();
+        results.room(MapCalls.TIME_BYTES).position(start + MapCalls.TIME_BYTES);
+        int count = Byte.toUnsignedInt(operations.get());
+        if (count == MapCalls.EXPIRE) {
+            expire(operations.getInt(), mayWrite, results);
         } else {
-            runBatch(keys, changes, mayWrite);
+            runAll(operations, count, mayWrite, results);
         }
-        return results(changes, context);
+        results.bytes().put(start, (byte) (isTimed ? 1 : 0)).putLong(start + 1, nowNanos);
     }
 
-    private void runBatch(List<byte[]> keys, List<Change<byte[]>> changes, boolean mayWrite) {
+    private long now() {
+        if (!isTimed) {
+            isTimed = true;
+            nowNanos = memory.nanos();
+        }
+        return nowNanos;
+    }
+
+    private boolean isPast(long expiry) {
+        return expiry != 0 && now() - expiry >= 0;
+    }
+
+    private void expire(int suffix, boolean mayWrite, GrowingBuffer results) {
+        if (!mayWrite) {
+            throw new Declined("a query must not write");
+        }
+        ResidentMap.Expired expired = map.expire(suffix, this::isPast);
+        results.room(1 + 2 * Integer.BYTES).put((byte) expired.depth()).putInt(expired.entries()).putInt(expired.removed());
+        map.mergeNowAndThen();
+    }
+
+    private void runAll(ByteBuffer operations, int count, boolean mayWrite, GrowingBuffer results) {
+        int first = operations.position();
+        // No operation runs unless all are well-formed.
+        for (int i = 0; i < count; i++) {
+            parse(operations, mayWrite);
+        }
+        operations.position(first);
+        int start = results.bytes().position();
+        int done = 0;
         try {
-            handle.once(map -> {
-                map.driver().runBatch("call", keys, changes, 0, keys.size());
-                return changes;
-            });
-        } catch (RuntimeException e) {
-            // After a failure without effect, the results say which operations the client still has to run.
-            if (mayWrite && !(e instanceof LeaseException typed && typed.effect() == LeaseException.Effect.NONE)) {
-                throw OutcomeUnknownException.of("a batch broke off", e);
+            for (; done < count && results.bytes().position() - start < RESULTS_BYTES_MAX; done++) {
+                memory.pause();
+                parse(operations, mayWrite);
+                run(operations.array(), results);
+                if (mayWrite) {
+                    map.mergeNowAndThen();
+                }
+            }
+        } catch (Declined e) {
+            if (done == 0) {
+                throw e;
             }
         }
-    }
-
-    private static byte[] results(List<Change<byte[]>> changes, MapContext<?, ?> context) {
-        int bytes = MapCalls.TIME_BYTES;
-        for (Change<byte[]> change : changes) {
-            bytes += RESULT_BYTES + StructureCalls.sizeOf(previous(change));
+        for (; done < count; done++) {
+            results.room(MapCalls.RESULT_BYTES).put(MapCalls.NOT_RUN).putLong(0).putLong(0).putInt(0).putInt(0);
         }
-        ByteBuffer results = ByteBuffer.allocate(bytes);
-        MapCalls.putTime(results, context.expiry());
-        for (Change<byte[]> change : changes) {
-            results.put(!change.isDone() ? MapCalls.NOT_RUN : change.wasPresent() ? MapCalls.PRESENT : MapCalls.ABSENT);
-            change.putLocation(results);
-            StructureCalls.putBytes(results, previous(change));
+    }
+
+    private void parse(ByteBuffer operations, boolean mayWrite) {
+        int code = operations.get();
+        if (code < 0 || code >= MapCalls.KINDS.size()) {
+            throw new Declined("the operation is of no kind");
         }
-        return results.array();
+        kind = MapCalls.KINDS.get(code);
+        lifeNanos = operations.getLong();
+        keyBytes = StructureCalls.skipBytes(operations);
+        keyAt = operations.position() - keyBytes;
+        valueBytes = StructureCalls.skipBytes(operations);
+        valueAt = operations.position() - valueBytes;
+        expectedBytes = kind.compares() ? StructureCalls.skipBytes(operations) : 0;
+        expectedAt = operations.position() - expectedBytes;
+        if ((kind.writes() && !mayWrite) || keyBytes + valueBytes > StructureCalls.ENTRY_BYTES_MAX) {
+            throw new Declined("a query must not write, and an entry must be short");
+        }
     }
 
-    private static byte[] previous(Change<byte[]> change) {
-        return Objects.requireNonNullElse(change.previous(), MapCalls.NO_VALUE);
+    private void run(byte[] source, GrowingBuffer results) {
+        map.key(source, keyAt, keyBytes);
+        if (kind.hasValue()) {
+            map.value(valueAt, valueBytes, lifeNanos == 0 ? 0 : now() + lifeNanos == 0 ? 1 : now() + lifeNanos);
+        }
+        for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+            if (kind.hasValue()) {
+                map.reserve();
+            }
+            BlockBuffer stored = map.find(kind.readsValue());
+            BlockBuffer entry = stored == null || isPast(stored.expiry()) ? null : stored;
+            boolean differs = entry != null && kind.compares() && !entry.hasValue(source, expectedAt, expectedBytes);
+            Intent.Action action = differs ? Intent.Action.KEEP : kind.action(entry != null);
+            if (action == Intent.Action.KEEP || (action == Intent.Action.WRITE ? map.tryStore() : map.tryRemove())) {
+                int blockBytes = action == Intent.Action.WRITE ? KeyValueBlock.bytes(keyBytes, valueBytes) : bytesOf(entry);
+                report(entry, differs, blockBytes, results);
+                return;
+            }
+        }
+        throw new Declined("other clients keep changing the entry");
     }
 
-    @Override
-    public void close() {
-        handle.close();
+    private static int bytesOf(@Nullable BlockBuffer entry) {
+        return entry == null ? 0 : entry.blockBytes();
+    }
+
+    private void report(@Nullable BlockBuffer entry, boolean differs, int blockBytes, GrowingBuffer results) {
+        BlockBuffer returned = kind.readsValue() && (differs || !kind.compares()) ? entry : null;
+        int previousBytes = returned == null ? 0 : returned.valueBytes();
+        long word = blockBytes == 0 ? 0 : map.word();
+        ByteBuffer result = results.room(MapCalls.RESULT_BYTES + previousBytes);
+        result.put(entry == null ? MapCalls.ABSENT : differs ? MapCalls.DIFFERENT : MapCalls.PRESENT);
+        result.putLong(word).putLong(word == 0 ? 0 : map.slot()).putInt(blockBytes).putInt(previousBytes);
+        if (returned != null) {
+            returned.putValue(result);
+        }
     }
 }

@@ -260,7 +260,6 @@ final class RememberedGets<K, V> {
         BlockView view = get.view;
         view.of(block);
         boolean isSame = access.data(get.step + 1).get(LONG, 0) == location.word();
-        context.locations().misses().note(isSame);
         if (!isSame || !view.isKeyIntact() || !hasKey(get, block) || !view.isValueIntact()) {
             context.locations().remove(get.tag);
             return false;

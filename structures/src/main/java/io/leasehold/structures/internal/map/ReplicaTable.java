@@ -3,6 +3,7 @@ package io.leasehold.structures.internal.map;
 import com.google.common.collect.Lists;
 import io.leasehold.lease.RemoteHeap;
 import io.leasehold.lease.Session;
+import io.leasehold.lease.internal.resident.ResidentCaller;
 import io.leasehold.structures.AccessPath;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.MapOptions;
@@ -38,7 +39,9 @@ public final class ReplicaTable implements AutoCloseable {
     /// @param seed of the hash. All copies of a structure have the same, so a scan can go on in any of them.
     public static ReplicaTable create(Session session, String heap, int seed) {
         RemoteHeap created = session.openHeap(heap, MapRoot.bytes(MapRoot.ROOT_DEPTH_MAX));
-        return new ReplicaTable(session, created, APPLIER, AccessPath.ONE_SIDED, OptionalInt.of(seed));
+        // On the software fabric the applier's own thread runs the resident engine.
+        boolean isDirect = created.caller().orElse(null) instanceof ResidentCaller caller && caller.isDirect();
+        return new ReplicaTable(session, created, APPLIER, isDirect ? AccessPath.CALLS : AccessPath.ONE_SIDED, OptionalInt.of(seed));
     }
 
     /// Opens a table to read it.
@@ -46,8 +49,9 @@ public final class ReplicaTable implements AutoCloseable {
         // A cache that does not ask the node would miss the handle's own writes, which go through the log.
         NearCache cache = options.nearCache() instanceof NearCache.Within within ? NearCache.validated(within.maxEntries())
                 : options.nearCache();
-        return new ReplicaTable(session, session.openHeap(heap), options.withProtection(Protection.STRUCTURE).withNearCache(cache), path,
-                OptionalInt.empty());
+        RemoteHeap opened = session.openHeap(heap);
+        return new ReplicaTable(session, opened, options.withProtection(Protection.STRUCTURE).withNearCache(cache),
+                path == AccessPath.AUTOMATIC && !opened.prefersCalls() ? AccessPath.ONE_SIDED : path, OptionalInt.empty());
     }
 
     public byte @Nullable [] get(byte[] key) {

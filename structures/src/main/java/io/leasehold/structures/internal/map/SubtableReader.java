@@ -65,7 +65,12 @@ final class SubtableReader {
 
     /// The cursor behind the subtable that was read last, at `cursor`; 0 after the last subtable.
     long behind(long cursor) {
-        int below = HashBits.DEPTH_MAX - depth();
+        return behind(cursor, depth());
+    }
+
+    /// The same for a subtable of `depth`.
+    static long behind(long cursor, int depth) {
+        int below = HashBits.DEPTH_MAX - depth;
         return (cursor >>> below) + 1 << below & (1L << HashBits.DEPTH_MAX) - 1;
     }
 

@@ -108,7 +108,7 @@ public final class DirectQueue<E> implements QueueStore<E> {
 
         private boolean change(int state) {
             long hold = QueueSlot.hold(state, 1, queue.engine().nextTag());
-            boolean isMine = queue.call(engine -> engine.scan().change(place, hold));
+            boolean isMine = queue.call(engine -> engine.change(place, hold));
             place = isMine ? place.heldBy(hold) : place;
             return isMine;
         }

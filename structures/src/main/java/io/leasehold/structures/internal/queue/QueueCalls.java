@@ -3,103 +3,156 @@ package io.leasehold.structures.internal.queue;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.internal.handle.CallLink;
 import io.leasehold.structures.internal.handle.StructureCalls;
+import io.leasehold.structures.internal.queue.layout.ElementPlace;
 import io.leasehold.structures.internal.queue.layout.QueueSlot;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
 
-/// Has the node put and take elements while an end of the queue is contended. One-sided operations there take turns, a round trip each,
-/// whereas calls overlap. [QueueService] is the other end. Thread-safe.
+/// Has the node put and take elements. One-sided operations on an end of the queue take turns, a round trip each, whereas calls overlap.
+/// [QueueService] is the other end. Thread-safe.
 ///
 /// ```
-/// Put  = 1:u8 count:u8 element:bytes*     results = published:u8 place
-/// Take = 2:u8                             results = outcome:u8 place element:bytes
-/// place = segment:u64 position:u32
+/// Put    = 1:u8 count:u8 element:bytes*             results = published:u8 place
+/// Take   = 2:u8                                     results = outcome:u8 place [element:bytes]
+/// Claim  = 3:u8 tag:u64                             results = outcome:u8 place [element:bytes runAt:u32 run:u64 released:u64]
+/// Change = 4:u8 place expected:u64 desired:u64      results = isMade:u8
+/// place  = segment:u64 position:u32                 in results, the one behind the elements
 /// ```
+/// A 0.2.0 node knows only the first two, and only for a queue without acknowledged delivery.
 final class QueueCalls<E> {
     static final byte PUT = 1;
     static final byte TAKE = 2;
+    static final byte CLAIM = 3;
+    static final byte CHANGE = 4;
+
     static final byte EMPTY = 0;
     static final byte TAKEN = 1;
     /// No element waited behind the one that was taken.
     static final byte TAKEN_LAST = 2;
+    /// Only a 0.2.0 node takes a damaged element.
     static final byte DAMAGED = 3;
+
     static final int PLACE_BYTES = Long.BYTES + Integer.BYTES;
-    /// After so many calls without contention, an operation tries the one-sided path again.
-    private static final int CALLS_AFTER_CONTENTION = 64;
+    static final int CLAIM_BYTES = Integer.BYTES + 2 * Long.BYTES;
 
     private final CallLink link;
     private final Codec<E> codec;
+    private final Segments segments;
     private final QueueTail tail;
     private final QueueHead<E> head;
-    private final AtomicInteger callsLeft = new AtomicInteger();
     /// Polling an empty queue one-sidedly changes nothing, so an outage leaves no waiting consumer in doubt.
     private volatile boolean wasEmpty;
 
-    QueueCalls(CallLink link, Codec<E> codec, QueueTail tail, QueueHead<E> head) {
+    QueueCalls(CallLink link, Codec<E> codec, Segments segments, QueueTail tail, QueueHead<E> head) {
         this.link = link;
         this.codec = codec;
+        this.segments = segments;
         this.tail = tail;
         this.head = head;
     }
 
-    private boolean shouldCall(boolean isContended) {
-        if (link.isForced() || isContended || link.isBusy()) {
-            callsLeft.set(CALLS_AFTER_CONTENTION);
-        }
-        return callsLeft.get() > 0 && callsLeft.getAndDecrement() > 0 && link.isReady();
+    private boolean isReady(int operations) {
+        return (link.hasEngine() || !segments.shape.isAcknowledged()) && link.isReady(true, operations);
     }
 
     /// Puts some, all or none of the elements after the `published` ones, and returns whether all are in the queue.
     boolean put(List<E> elements, AtomicInteger published) {
-        List<E> left = elements.subList(published.get(), elements.size());
-        if (left.isEmpty() || left.size() > QueueSlot.RUN_MAX
-                || left.stream().mapToLong(codec::encodedBytes).sum() > StructureCalls.ENTRY_BYTES_MAX || !shouldCall(tail.isContended())) {
+        int from = published.get();
+        int count = elements.size() - from;
+        if (count < 1 || count > QueueSlot.RUN_MAX || !isReady(count)) {
             return false;
         }
-        List<byte[]> encoded = left.stream().map(element -> StructureCalls.encode(codec, element)).toList();
-        ByteBuffer operation = ByteBuffer.allocate(2 + encoded.stream().mapToInt(StructureCalls::sizeOf).sum());
-        operation.put(PUT).put((byte) encoded.size());
-        encoded.forEach(element -> StructureCalls.putBytes(operation, element));
-        CallLink.Response response = link.call(operation.array(), true);
-        if (response == null) {
+        int[] lengths = new int[count];
+        long bytes = 0;
+        for (int i = 0; i < count; i++) {
+            lengths[i] = codec.encodedBytes(elements.get(from + i));
+            bytes += Integer.toUnsignedLong(lengths[i]);
+        }
+        if (bytes > StructureCalls.ENTRY_BYTES_MAX) {
             return false;
         }
-        int count = response.results().get();
-        if (count > 0) {
-            tail.follow(getPlace(response.results()), response.since());
+        ByteBuffer request = CallLink.newRequest(true, 2 + count * Integer.BYTES + (int) bytes).put(PUT).put((byte) count);
+        MemorySegment whole = MemorySegment.ofArray(request.array());
+        for (int i = 0; i < count; i++) {
+            codec.encode(elements.get(from + i), StructureCalls.putRoom(request, whole, lengths[i]));
         }
-        return published.addAndGet(count) == elements.size();
+        long since = link.since();
+        ByteBuffer results = link.call(request, true);
+        int put = results == null ? 0 : results.get();
+        if (results != null && put > 0) {
+            tail.follow(getPlace(results), since);
+        }
+        return published.addAndGet(put) == elements.size();
     }
 
     /// As [QueueHead#take], on either path.
     boolean take(int most, List<Taken<E>> harvest) {
-        boolean calls = most == 1 && (link.isForced() || !wasEmpty) && shouldCall(head.isContended());
-        CallLink.Response response = calls ? link.call(new byte[] {TAKE}, true) : null;
-        boolean isLast = response == null ? head.take(most, harvest) : harvest(response, harvest);
-        wasEmpty = harvest.isEmpty();
-        return isLast;
-    }
-
-    private boolean harvest(CallLink.Response response, List<Taken<E>> harvest) {
-        byte outcome = response.results().get();
-        boolean isLast = outcome == EMPTY || outcome == TAKEN_LAST;
-        head.follow(getPlace(response.results()), response.since(), isLast);
-        if (outcome == DAMAGED) {
-            harvest.add(new Taken<>(null, new IllegalStateException("element block is damaged"), null));
-        } else if (outcome != EMPTY) {
-            try {
-                harvest.add(new Taken<>(codec.decode(MemorySegment.ofArray(StructureCalls.getBytes(response.results()))), null, null));
-            } catch (RuntimeException e) {
-                harvest.add(new Taken<>(null, e, null));
-            }
+        boolean calls = most == 1 && (link.isForced() || !wasEmpty) && isReady(1);
+        boolean isLast = !calls ? head.take(most, harvest) : segments.shape.isAcknowledged() ? claim(harvest) : takeOne(harvest);
+        if (wasEmpty != harvest.isEmpty()) {
+            wasEmpty = harvest.isEmpty();
         }
         return isLast;
     }
 
-    static ByteBuffer putPlace(ByteBuffer into, Segments.Place place) {
-        return into.putLong(place.segment()).putInt(place.position());
+    private boolean takeOne(List<Taken<E>> harvest) {
+        long since = link.since();
+        ByteBuffer results = link.call(CallLink.newRequest(true, 1).put(TAKE), true);
+        if (results == null) {
+            return head.take(1, harvest);
+        }
+        byte outcome = results.get();
+        boolean isLast = outcome == EMPTY || outcome == TAKEN_LAST;
+        head.follow(getPlace(results), since, isLast);
+        if (outcome == DAMAGED) {
+            harvest.add(new Taken<>(null, new IllegalStateException("element block is damaged"), null));
+        } else if (outcome != EMPTY) {
+            harvest.add(decode(getElement(results), null));
+        }
+        return isLast;
+    }
+
+    /// Only an observer can tell that a claim has lapsed, so the client itself looks for elements that have come back.
+    private boolean claim(List<Taken<E>> harvest) {
+        head.takeDue(harvest);
+        if (!harvest.isEmpty()) {
+            return false;
+        }
+        long since = link.since();
+        long tag = segments.nextTag();
+        ByteBuffer results = link.call(CallLink.newRequest(true, 1 + Long.BYTES).put(CLAIM).putLong(tag), true);
+        if (results == null || results.get() == EMPTY) {
+            return head.take(1, harvest);
+        }
+        Segments.Place behind = getPlace(results);
+        head.follow(behind, since, false);
+        harvest.add(decode(getElement(results), new ElementPlace(behind.segment(), behind.position() - 1,
+                QueueSlot.hold(QueueSlot.CLAIMED, 1, tag), results.getInt(), results.getLong())));
+        head.noteReleased(results.getLong());
+        return false;
+    }
+
+    /// As [QueueScan#change]; `null` if the client has to do it.
+    @Nullable Boolean change(ElementPlace place, long to) {
+        ByteBuffer results = !isReady(1) ? null : link.call(CallLink.newRequest(true, 1 + PLACE_BYTES + 2 * Long.BYTES).put(CHANGE)
+                .putLong(place.segment()).putInt(place.position()).putLong(place.hold()).putLong(to), true);
+        return results == null ? null : results.get() != 0;
+    }
+
+    private Taken<E> decode(MemorySegment element, @Nullable ElementPlace place) {
+        try {
+            return new Taken<>(codec.decode(element), null, place);
+        } catch (RuntimeException e) {
+            return new Taken<>(null, e, place);
+        }
+    }
+
+    private static MemorySegment getElement(ByteBuffer from) {
+        int length = StructureCalls.skipBytes(from);
+        return MemorySegment.ofArray(from.array()).asSlice(from.position() - length, length);
     }
 
     private static Segments.Place getPlace(ByteBuffer from) {

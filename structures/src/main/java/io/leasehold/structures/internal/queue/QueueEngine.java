@@ -10,6 +10,7 @@ import io.leasehold.structures.internal.handle.StructureCalls;
 import io.leasehold.structures.internal.memory.FormatUpgrade;
 import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.memory.Sweeper;
+import io.leasehold.structures.internal.queue.layout.ElementPlace;
 import io.leasehold.structures.internal.queue.layout.QueueRoot;
 import io.leasehold.structures.internal.queue.layout.QueueShape;
 import io.leasehold.structures.internal.queue.layout.RunBlocks;
@@ -42,7 +43,7 @@ public final class QueueEngine<E> implements Engine<QueueEngine<E>> {
         tail = new QueueTail(segments, room, timeout.toNanos());
         head = new QueueHead<>(segments, blocks, timeout.toNanos());
         scan = new QueueScan<>(segments, blocks, timeout.toNanos());
-        calls = new QueueCalls<>(link, blocks.codec(), tail, head);
+        calls = new QueueCalls<>(link, blocks.codec(), segments, tail, head);
     }
 
     /// Opens the queue in `memory`, and creates it if there is none.
@@ -57,11 +58,7 @@ public final class QueueEngine<E> implements Engine<QueueEngine<E>> {
         } else {
             shape.requireCodec(name, codec.name());
         }
-        if (shape.isAcknowledged() && path == AccessPath.CALLS) {
-            throw new IllegalArgumentException("a queue with acknowledged delivery cannot take AccessPath.CALLS");
-        }
-        CallLink link = new CallLink(memory, shape.isAcknowledged() ? AccessPath.ONE_SIDED : path,
-                StructureCalls.describe(StructureCalls.QUEUE, codec), options.timeout());
+        CallLink link = new CallLink(memory, path, StructureCalls.describe(StructureCalls.QUEUE, codec), options.timeout());
         return new QueueEngine<>(new Segments(memory, shape), new RunBlocks<>(codec, shape.codecId()),
                 new FormatUpgrade(QueueShape.FORMAT, QueueShape.UPGRADED_FORMAT, options.timeout()), link, options.timeout());
     }
@@ -107,7 +104,7 @@ public final class QueueEngine<E> implements Engine<QueueEngine<E>> {
     /// @return whether all are
     public boolean put(List<E> elements, AtomicInteger published) {
         segments.memory.requireWritable();
-        if (link.isUsed() && calls.put(elements, published)) {
+        if (calls.put(elements, published)) {
             return true;
         }
         Outgoing<E> outgoing = new Outgoing<>(segments.memory, blocks, upgrade, elements.subList(published.get(), elements.size()));
@@ -129,15 +126,13 @@ public final class QueueEngine<E> implements Engine<QueueEngine<E>> {
 
     /// See [QueueHead#take].
     public boolean take(int most, List<Taken<E>> harvest) {
-        return link.isUsed() ? calls.take(most, harvest) : head.take(most, harvest);
+        return calls.take(most, harvest);
     }
 
-    Segments.Place tailPlace() {
-        return tail.place();
-    }
-
-    Segments.Place headPlace() {
-        return head.place();
+    /// See [QueueScan#change].
+    boolean change(ElementPlace place, long to) {
+        Boolean isMade = calls.change(place, to);
+        return isMade != null ? isMade : scan.change(place, to);
     }
 
     /// See [QueueHead#vacancy()].

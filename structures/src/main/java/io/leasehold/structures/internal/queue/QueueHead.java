@@ -43,7 +43,6 @@ public final class QueueHead<E> {
     private final ReentrantLock lock = new ReentrantLock();
     private volatile Cursor cursor = Cursor.UNKNOWN;
     private volatile long released;
-    private volatile boolean hasLostRace;
     /// The cursor at which a call has found the queue empty.
     private volatile Cursor calledVacancy = Cursor.UNKNOWN;
 
@@ -81,23 +80,11 @@ public final class QueueHead<E> {
         released = previous.released;
     }
 
-    /// Whether a take would wait for another thread, or the last one lost a race with another client.
-    boolean isContended() {
-        return hasLostRace || lock.isLocked();
-    }
-
-    /// Where the head was last seen; the segment is 0 if nowhere.
-    Segments.Place place() {
-        Cursor at = cursor;
-        return new Segments.Place(at.segment, at.position);
-    }
-
     /// Takes the place at which a call has taken an element, or has found none.
     void follow(Segments.Place place, long since, boolean isVacant) {
         Cursor at = Cursor.at(place.segment(), since, place.position());
         calledVacancy = isVacant ? at : Cursor.UNKNOWN;
         cursor = at;
-        hasLostRace = false;
     }
 
     /// The words, with their values as last seen, of which one changes when an element comes; none if the queue was not seen empty.
@@ -141,6 +128,23 @@ public final class QueueHead<E> {
             lock.unlock();
             segments.recycle(timeoutNanos);
         }
+    }
+
+    /// Claims an element that has come back, if one is known.
+    void takeDue(List<Taken<E>> harvest) {
+        memory.requireWritable();
+        RetryBudget budget = new RetryBudget(memory.clock(), "taking an element", timeoutNanos);
+        lock.lock();
+        try {
+            new Operation(1, harvest, budget).takeDue();
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /// Takes the count of releases that a call has read.
+    void noteReleased(long count) {
+        released = count;
     }
 
     /// One call of [#take].
@@ -204,7 +208,6 @@ public final class QueueHead<E> {
                 LOG.log(Level.WARNING, "took " + harvest.size() + " elements of " + most + ", then failed", e);
                 return false;
             } finally {
-                hasLostRace = race.hasLost();
                 cursor = at;
                 if (at.segment != 0) {
                     segments.noteTaken(at.segment, at.position);

@@ -39,7 +39,6 @@ public final class QueueTail {
     private final long timeoutNanos;
     private final ReentrantLock lock = new ReentrantLock();
     private volatile Cursor cursor = Cursor.UNKNOWN;
-    private volatile boolean hasLostRace;
 
     /// Where the tail was last seen, by an access that began at `since`: everything before `position` has been put.
     private record Cursor(long segment, long since, int position) {
@@ -64,21 +63,9 @@ public final class QueueTail {
         cursor = previous.cursor;
     }
 
-    /// Whether a put would wait for another thread, or the last one lost a race with another client.
-    boolean isContended() {
-        return hasLostRace || lock.isLocked();
-    }
-
-    /// Where the tail was last seen; the segment is 0 if nowhere.
-    Segments.Place place() {
-        Cursor at = cursor;
-        return new Segments.Place(at.segment, at.position);
-    }
-
     /// Takes the place at which a call has put elements.
     void follow(Segments.Place place, long since) {
         cursor = new Cursor(place.segment(), since, place.position());
-        hasLostRace = false;
     }
 
     /// Puts elements in order, until all are in the queue or the queue is full. Threads that share this object have their turn one
@@ -129,7 +116,6 @@ public final class QueueTail {
                 race.end(access);
                 return hasRoom;
             } finally {
-                hasLostRace = race.hasLost();
                 cursor = at;
             }
         }

@@ -25,13 +25,11 @@ public record Equality<T>(Codec<T> codec) {
     /// As [#to], for bytes that are not decoded yet. The test decodes them only if they differ from the encoding of `wanted`.
     public Predicate<MemorySegment> bytesTo(Object wanted) {
         ByteBuffer encoding = encoding(wanted);
-        return bytes -> {
-            if (bytes.asByteBuffer().equals(encoding)) {
-                return true;
-            }
+        Predicate<MemorySegment> isEqual = bytes -> {
             T value = codec.decode(bytes);
             return wanted.equals(value) || (encoding != null && encoding.equals(encoding(value)));
         };
+        return encoding == null ? isEqual : new Expected(MemorySegment.ofBuffer(encoding), isEqual);
     }
 
     /// Returns a test for values that match any member of `wanted`.

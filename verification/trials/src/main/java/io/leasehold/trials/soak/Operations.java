@@ -1,10 +1,12 @@
 package io.leasehold.trials.soak;
 
+import io.leasehold.structures.AccessPath;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.Delivery;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.RemoteHashMap;
 import io.leasehold.structures.RemoteQueue;
+import io.leasehold.trials.Paths;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
@@ -34,9 +36,10 @@ final class Operations {
     /// @param losesWrites injects a fault: the client acknowledges some writes that it has not made
     Operations(Leasehold client, boolean losesWrites) {
         this.losesWrites = losesWrites;
-        maps = IntStream.range(0, MAPS).mapToObj(map -> client.map("values-" + map, Codec.LONG, Codec.BYTES).open()).toList();
-        counters = client.map("counters", Codec.LONG, Codec.BYTES).open();
-        queue = client.queue("jobs", Codec.BYTES).acknowledged(VISIBILITY).open();
+        AccessPath path = Paths.ofThisProcess();
+        maps = IntStream.range(0, MAPS).mapToObj(map -> client.map("values-" + map, Codec.LONG, Codec.BYTES).path(path).open()).toList();
+        counters = client.map("counters", Codec.LONG, Codec.BYTES).path(path).open();
+        queue = client.queue("jobs", Codec.BYTES).acknowledged(VISIBILITY).path(path).open();
         shortLived = new ShortLivedStructures(client);
     }
 

@@ -1,5 +1,6 @@
 package io.leasehold.lease.internal.client.control;
 
+import com.google.common.collect.Comparators;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.lease.internal.call.CallConnection;
 import io.leasehold.lease.internal.protocol.ConnectionHello;
@@ -7,6 +8,7 @@ import io.leasehold.lease.internal.protocol.ConnectionHello.Role;
 import io.leasehold.lease.internal.protocol.ControlCodec;
 import io.leasehold.lease.internal.protocol.DeviceRequirements;
 import io.leasehold.lease.internal.protocol.Feature;
+import io.leasehold.lease.internal.resident.Entrances;
 import io.leasehold.lease.internal.time.SystemClock;
 import io.leasehold.rdma.AccessFlag;
 import io.leasehold.rdma.CompletionQueue;
@@ -19,6 +21,8 @@ import io.leasehold.rdma.QueuePairOptions;
 import io.leasehold.rdma.RdmaDevice;
 import io.leasehold.rdma.RdmaError;
 import io.leasehold.rdma.RdmaException;
+import io.leasehold.rdma.internal.stream.ByteStream;
+import io.leasehold.rdma.internal.stream.SoftwareDevice;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
@@ -27,10 +31,10 @@ import java.util.Deque;
 import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 
 /// What a session holds of its device, and how it connects queue pairs to its node.
 public final class Connector implements ControlLine.Source, AutoCloseable {
@@ -40,6 +44,8 @@ public final class Connector implements ControlLine.Source, AutoCloseable {
     /// An answer that is late by a quarter of the time a request may take leaves the rest for recovery.
     private static final int RESPONSE_SHARE = 4;
     private static final Duration RESPONSE_MIN = Duration.ofMillis(10);
+    /// A stream has no acknowledgements, so its silence includes the time that a call takes at the node.
+    private static final Duration STREAM_TIMEOUT_MIN = Duration.ofSeconds(1);
 
     private final RdmaDevice device;
     private final boolean ownsDevice;
@@ -55,12 +61,13 @@ public final class Connector implements ControlLine.Source, AutoCloseable {
     private final Deque<AutoCloseable> resources = new ArrayDeque<>();
     private final int sendDepth;
     private final Duration response;
+    private final Duration streamTimeout;
     private final AtomicLong lines = new AtomicLong();
     // Guarded by itself, as is stopped.
     private final Set<QueuePair> connecting = new HashSet<>();
     private boolean stopped;
     private volatile Set<Feature> features = Set.of();
-    private volatile boolean isOverTcp;
+    private volatile @Nullable Link link;
 
     /// Takes all that a session needs for its life.
     ///
@@ -74,6 +81,7 @@ public final class Connector implements ControlLine.Source, AutoCloseable {
         // Duration.dividedBy would initialise BigDecimal, which delays the first connection.
         Duration share = Duration.ofNanos(SystemClock.nanosOf(options.requestTimeout()) / RESPONSE_SHARE);
         response = share.compareTo(RESPONSE_MIN) < 0 ? RESPONSE_MIN : share;
+        streamTimeout = Comparators.max(response, Comparators.min(STREAM_TIMEOUT_MIN, options.requestTimeout()));
         try {
             DeviceRequirements.check(device);
             domain = taken(device.allocateProtectionDomain());
@@ -143,7 +151,7 @@ public final class Connector implements ControlLine.Source, AutoCloseable {
             line.postReceives();
         }, new ConnectionHello(Role.CONTROL, 0, session), deadlineNanos);
         features = Feature.decode(offer);
-        isOverTcp = queuePair.link().equals(Optional.of(Link.TCP));
+        link = queuePair.link().orElse(null);
         return line;
     }
 
@@ -154,7 +162,7 @@ public final class Connector implements ControlLine.Source, AutoCloseable {
 
     /// Whether the control queue pair runs over the software fabric's TCP link.
     public boolean isOverTcp() {
-        return isOverTcp;
+        return link == Link.TCP;
     }
 
     /// Connects the data queue pair `index`; the node knows the session.
@@ -179,6 +187,28 @@ public final class Connector implements ControlLine.Source, AutoCloseable {
             connection.close();
             throw e;
         }
+    }
+
+    /// Whether the session can call the node's resident engine on a stream.
+    public boolean hasStreams() {
+        return isOffered(Feature.STREAMS) && device instanceof SoftwareDevice && (link == Link.TCP || link == Link.SHARED_MEMORY);
+    }
+
+    /// How long a stream waits for a connection, or for the node's next bytes.
+    public Duration streamTimeout() {
+        return streamTimeout;
+    }
+
+    /// Connects a stream, if the session [has them][#hasStreams()].
+    ///
+    /// @throws RdmaException if there is no connection in time
+    public ByteStream connectStream() {
+        return ((SoftwareDevice) device).connectStream(node, new ConnectionHello(Role.STREAM, 0, session).encode(), streamTimeout);
+    }
+
+    /// The way to the resident engine of a node on the local link, if there is one.
+    public Entrances.@Nullable Entrance entrance(long nodeEpoch) {
+        return link == Link.LOCAL && device instanceof SoftwareDevice ? Entrances.find(nodeEpoch, session) : null;
     }
 
     private QueuePair create(QueuePairOptions options) {

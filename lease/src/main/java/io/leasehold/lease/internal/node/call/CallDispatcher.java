@@ -35,6 +35,7 @@ final class CallDispatcher {
     private final Permits permits;
     private final Delegation delegation;
     private final LeaseAccesses leaseAccesses;
+    private final EngineCalls engine;
     private final BufferQuota quota;
     private final Executor connectionThread;
     /// A call stays here until its last frame has left the outbox, so the limit on calls also bounds the outbox.
@@ -54,10 +55,11 @@ final class CallDispatcher {
         }
     }
 
-    CallDispatcher(Providers providers, Permits permits, Delegation delegation, LeaseAccesses leaseAccesses, BufferQuota quota,
-            Executor connectionThread) {
+    CallDispatcher(Providers providers, Permits permits, Delegation delegation, LeaseAccesses leaseAccesses, EngineCalls engine,
+            BufferQuota quota, Executor connectionThread) {
         this.delegation = delegation;
         this.leaseAccesses = leaseAccesses;
+        this.engine = engine;
         this.providers = providers;
         this.permits = permits;
         this.quota = quota;
@@ -111,6 +113,10 @@ final class CallDispatcher {
         if (LeaseAccesses.serves(request.provider())) {
             // The lease is the authority, so the policy has been asked already.
             start(call, () -> leaseAccesses.serve(request.provider(), assembly.payload()));
+            return;
+        }
+        if (engine.serves(request.provider())) {
+            start(call, () -> engine.serve(request, assembly.payload()));
             return;
         }
         CallProvider provider;

@@ -11,6 +11,7 @@ import io.leasehold.lease.internal.node.fabric.Closer;
 import io.leasehold.lease.internal.node.fabric.NodeFabric;
 import io.leasehold.lease.internal.node.grant.NodeSession;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
+import io.leasehold.lease.internal.protocol.Feature;
 import io.leasehold.lease.internal.protocol.RefusedException;
 import java.time.Duration;
 import java.util.List;
@@ -39,6 +40,7 @@ public final class NodeCalls {
     private final Closer closer;
     private final NodeFabric fabric;
     private final Delegations delegations;
+    private final Tenants tenants;
     private final Duration permitTerm;
     private final LongSupplier clock;
     private final Providers providers;
@@ -47,21 +49,31 @@ public final class NodeCalls {
     private final ListMultimap<NodeSession, CallServer> servers = LinkedListMultimap.create();
 
     /// @param replication the provider of a durable node
-    public NodeCalls(NodeOptions options, NodeFabric fabric, @Nullable CallProvider replication, Authority authority,
+    public NodeCalls(NodeOptions options, NodeFabric fabric, @Nullable CallProvider replication, Tenants tenants, Authority authority,
             Executor controlThread, Closer closer) {
         providers = new Providers(replication);
         isDurable = replication != null;
+        this.tenants = tenants;
         this.fabric = fabric;
         delegations = new Delegations(fabric, options.clock());
         this.authority = authority;
         this.controlThread = controlThread;
         this.closer = closer;
-        permitTerm = Comparators.min(PERMIT_TERM, options.maxTerm());
+        permitTerm = permitTerm(options);
         clock = options.clock();
     }
 
-    public boolean isDurable() {
-        return isDurable;
+    static Duration permitTerm(NodeOptions options) {
+        return Comparators.min(PERMIT_TERM, options.maxTerm());
+    }
+
+    /// What the node offers, as private data.
+    public byte[] features() {
+        return Feature.encode(isDurable, tenants.providerName() != null, fabric.isSoftware());
+    }
+
+    public Tenants tenants() {
+        return tenants;
     }
 
     public Delegations delegations() {
@@ -80,7 +92,9 @@ public final class NodeCalls {
         Permits permits = new Permits(scope -> permit(session, scope), controlThread, server, permitTerm, clock);
         servers.put(session, server);
         LeaseAccesses accesses = new LeaseAccesses(session, fabric, controlThread);
-        server.start(new CallDispatcher(providers, permits, delegations.of(session), accesses, new BufferQuota(bufferBytes), server),
+        EngineCalls engine = new EngineCalls(tenants.providerName(), tenants.of(session), server);
+        BufferQuota quota = new BufferQuota(bufferBytes);
+        server.start(new CallDispatcher(providers, permits, delegations.of(session), accesses, engine, quota, server),
                 () -> controlThread.execute(() -> servers.get(session).remove(server)));
         return null;
     }

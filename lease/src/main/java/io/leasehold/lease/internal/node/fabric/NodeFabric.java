@@ -2,6 +2,7 @@ package io.leasehold.lease.internal.node.fabric;
 
 import io.leasehold.lease.LeaseBacking;
 import io.leasehold.lease.NodeOptions;
+import io.leasehold.lease.internal.node.memory.Atomics;
 import io.leasehold.lease.internal.protocol.DeviceRequirements;
 import io.leasehold.rdma.CompletionQueue;
 import io.leasehold.rdma.ConnectionHandler;
@@ -12,11 +13,13 @@ import io.leasehold.rdma.ProtectionDomain;
 import io.leasehold.rdma.QueuePair;
 import io.leasehold.rdma.QueuePairOptions;
 import io.leasehold.rdma.RdmaDevice;
+import io.leasehold.rdma.internal.stream.SoftwareDevice;
 import java.lang.System.Logger.Level;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayDeque;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /// What a node has of its device. Protection domains keep three kinds of queue pair apart, so that a key opens nothing through a
 /// queue pair that it is not meant for:
@@ -47,6 +50,7 @@ public final class NodeFabric implements AutoCloseable {
     private final Backing backing;
     private final int connectionsMax;
     private final int delegatesMax;
+    private @Nullable Atomics atomics;
 
     /// The limits that size the completion queues.
     ///
@@ -148,6 +152,19 @@ public final class NodeFabric implements AutoCloseable {
 
     public LoopBack loopBack() {
         return loopBack;
+    }
+
+    /// Whether the processor emulates the device.
+    public boolean isSoftware() {
+        return device instanceof SoftwareDevice;
+    }
+
+    /// The atomics for threads other than the control thread, which makes them on the first call.
+    public Atomics atomics() {
+        if (atomics == null) {
+            atomics = isSoftware() ? new Atomics.OfProcessor(memory) : new CardAtomics(open(new LoopBack(device)), memory);
+        }
+        return atomics;
     }
 
     public ProtectionDomain controlDomain() {

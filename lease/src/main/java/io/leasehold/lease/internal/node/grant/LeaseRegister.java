@@ -4,8 +4,10 @@ import io.leasehold.lease.LeaseMode;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.internal.node.fabric.LeaseTerms;
 import io.leasehold.lease.internal.node.memory.Allocation;
+import io.leasehold.lease.internal.node.memory.NodeHeap;
 import io.leasehold.lease.internal.protocol.ControlCodec;
 import io.leasehold.lease.internal.protocol.ControlMessage.Failed;
+import io.leasehold.lease.internal.protocol.ControlMessage.Range;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
 import io.leasehold.lease.internal.protocol.RefusedException;
 import io.leasehold.lease.internal.time.TimingWheel;
@@ -237,7 +239,13 @@ public final class LeaseRegister {
         grant.claim = null;
         leases.put(lease.id, lease);
         lease.session.leases.put(lease.id, lease);
+        boolean isFirst = !lease.space.isLeased();
         lease.space.leaseBegins(lease.id, lease.terms.offset(), lease.terms.end());
+        NodeHeap heap = lease.space.use().heap();
+        if (heap != null) {
+            heap.leaseBegins(lease.space, lease.id, new Range(terms.offset(), terms.lengthBytes()), terms.mode() != LeaseMode.UNCHECKED,
+                    isFirst);
+        }
         return lease;
     }
 
@@ -309,6 +317,10 @@ public final class LeaseRegister {
         leases.remove(lease.id);
         lease.session.leases.remove(lease.id);
         lease.space.leaseEnds(lease.id);
+        NodeHeap heap = lease.space.use().heap();
+        if (heap != null && lease.terms.mode() != LeaseMode.UNCHECKED) {
+            heap.unlock(lease.id);
+        }
         if (lease.isFinal) {
             lease.space.finalLeaseEnded();
         }

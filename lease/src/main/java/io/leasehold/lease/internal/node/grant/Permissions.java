@@ -51,6 +51,11 @@ public final class Permissions {
         return allows(session, target, WRITE);
     }
 
+    /// Whether a resident engine may change a heap for the session, which takes the rights that a one-sided client needs.
+    public boolean mayCallUpdates(NodeSession session, Target target) {
+        return allows(session, target, EnumSet.allOf(AccessRight.class));
+    }
+
     public void checkMayLease(NodeSession session, Target target, Acquire acquire) throws RefusedException {
         check(session, target, rightsFor(target, acquire));
     }

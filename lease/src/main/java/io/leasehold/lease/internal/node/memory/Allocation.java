@@ -43,6 +43,11 @@ public final class Allocation {
             };
         }
 
+        /// The heap that this is part of.
+        default @Nullable NodeHeap heap() {
+            return null;
+        }
+
         /// How the policy sees it.
         default AccessPolicy.Target target() {
             return switch (this) {
@@ -66,6 +71,7 @@ public final class Allocation {
     /// Those that cover all of a chunk.
     private final LinkedHashSet<Long> onAll = new LinkedHashSet<>();
     private int finalLeases;
+    private volatile boolean isLeased;
 
     /// @param chance balances an index of what clients choose; unknown to them
     Allocation(long offset, long lengthBytes, long reservedBytes, Use use, Account account, RandomGenerator chance) {
@@ -125,6 +131,11 @@ public final class Allocation {
         return start >= offset && bytes <= lengthBytes && start - offset <= lengthBytes - bytes;
     }
 
+    /// Whether a lease lives here. Any thread may ask.
+    public boolean isLeased() {
+        return isLeased;
+    }
+
     /// The ids of the leases that live here, oldest first.
     public SequencedSet<Long> leases() {
         return Collections.unmodifiableSequencedSet(leases.sequencedKeySet());
@@ -136,6 +147,7 @@ public final class Allocation {
         boolean isAll = start == offset && end == offset + lengthBytes;
         Interval<Long> part = isChunk && !isAll ? new Interval<>(start, end, id) : null;
         leases.put(id, part);
+        isLeased = true;
         if (part != null) {
             onParts.add(part);
         } else if (isChunk) {
@@ -145,6 +157,7 @@ public final class Allocation {
 
     public void leaseEnds(long id) {
         Interval<Long> part = leases.remove(id);
+        isLeased = !leases.isEmpty();
         if (part != null) {
             onParts.remove(part);
         } else {

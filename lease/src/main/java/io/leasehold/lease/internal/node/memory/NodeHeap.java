@@ -8,6 +8,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Range;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.EnumMap;
@@ -17,6 +18,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -43,6 +46,7 @@ public final class NodeHeap {
 
     // So many are reclaimed at most before an allocation: not to hold up whoever else waits.
     private static final int RECLAIM_MAX = 1024;
+    private static final int EXTENTS_MAX = 256;
     private static final int GRANULE = NodeMemory.GRANULE_BYTES;
 
     private final long id;
@@ -62,6 +66,10 @@ public final class NodeHeap {
     private final List<Allocation> spaces = new ArrayList<>();
     /// That of the last range, and mostly of the next.
     private @Nullable HeapChunk lastChunk;
+    /// The leases on the root and on INDEX chunks that conflict with an exclusive one, by id. The resident engine reads it too.
+    private final Map<Long, Range> indexLocks = new ConcurrentHashMap<>();
+    private @Nullable Residence residence;
+    private boolean isSwept;
     private long quarantinedBytes;
     private long reclaimedBatches;
 
@@ -163,6 +171,24 @@ public final class NodeHeap {
         return new Span(offset, length);
     }
 
+    /// Allocates extents for the resident engine: one, or several short ones of a fragmented heap. None begins at offset 0, which the
+    /// stored formats take for no block; that granule stays allocated.
+    public List<Span> allocateSeveral(HeapKind kind, long minBytes, long preferredBytes) {
+        List<Span> extents = new ArrayList<>();
+        long leftBytes = preferredBytes;
+        do {
+            Span extent = allocate(kind, minBytes, leftBytes);
+            if (extent == null) {
+                break;
+            }
+            if (extent.offset() != 0 || extent.lengthBytes() > GRANULE) {
+                extents.add(extent.offset() == 0 ? new Span(GRANULE, extent.lengthBytes() - GRANULE) : extent);
+            }
+            leftBytes -= extent.lengthBytes();
+        } while (leftBytes >= minBytes && extents.size() < EXTENTS_MAX && !isTight(kind) && !mustGrowFor(kind, minBytes, leftBytes));
+        return extents;
+    }
+
     private long wanted(long min, long preferredBytes) {
         return Math.max(min, NodeMemory.roundUp(Math.min(preferredBytes, chunkBytesMax)));
     }
@@ -256,6 +282,7 @@ public final class NodeHeap {
             chunks.put(space.offset(), new HeapChunk(space, kind));
             chunkBytes.merge(kind, space.reservedBytes(), Long::sum);
             free(kind).add(space.offset(), space.reservedBytes());
+            publishChunks();
         }
     }
 
@@ -263,6 +290,22 @@ public final class NodeHeap {
     ///
     /// @return what is wrong with them, or `null` if they were retired
     public @Nullable String retire(List<Range> ranges) {
+        if (residence != null) {
+            residence.pass();
+        }
+        return retireNow(ranges);
+    }
+
+    /// Retires what the resident engine has given back. A forged pointer may have led it to a range that is not allocated.
+    void retireResidents(List<Range> ranges) {
+        for (Range range : ranges) {
+            if (retireNow(List.of(range)) != null) {
+                users.setGarbage(true);
+            }
+        }
+    }
+
+    private @Nullable String retireNow(List<Range> ranges) {
         for (int i = 0; i < ranges.size(); i++) {
             String fault = take(ranges.get(i));
             if (fault != null) {
@@ -360,6 +403,7 @@ public final class NodeHeap {
         chunks.remove(space.offset());
         spaces.remove(space);
         lastChunk = null;
+        publishChunks();
         return true;
     }
 
@@ -420,6 +464,8 @@ public final class NodeHeap {
 
     /// Suspects all that is allocated of being garbage, until it is retired or [marked][#markLive].
     public void suspectAll() {
+        setSwept(true);
+        recallResident();
         chunks.values().forEach(HeapChunk::suspectAll);
     }
 
@@ -435,7 +481,67 @@ public final class NodeHeap {
 
     /// Returns the ranges that are suspect, and forgets them.
     public List<Range> takeSuspects() {
+        setSwept(false);
         return chunks.values().stream().flatMap(chunk -> chunk.takeSuspects().stream()).toList();
+    }
+
+    /// Lets a resident engine in. The heap must not have one.
+    public Residence openResidence(Executor controlThread) {
+        residence = new Residence(this, controlThread, isSwept);
+        return residence;
+    }
+
+    /// Takes back what the engine holds, after its last caller has gone.
+    public void closeResidence() {
+        recallResident();
+        residence = null;
+    }
+
+    /// Lets the resident engine finish its operation, and retires all that it holds.
+    public void recallResident() {
+        if (residence != null) {
+            residence.recall();
+        }
+    }
+
+    private void setSwept(boolean is) {
+        isSwept = is;
+        if (residence != null) {
+            residence.setSweeping(is);
+        }
+    }
+
+    private void publishChunks() {
+        if (residence != null) {
+            residence.publishChunks();
+        }
+    }
+
+    boolean isChunkStart(long offset) {
+        return chunks.containsKey(offset);
+    }
+
+    Collection<Range> indexLocks() {
+        return indexLocks.values();
+    }
+
+    /// A lease has begun on `space`, and its holder does not know yet. The resident engine must see it before it can be used.
+    ///
+    /// @param conflicts whether it conflicts with an exclusive lease
+    /// @param isFirst whether `space` had no lease before
+    public void leaseBegins(Allocation space, long lease, Range range, boolean conflicts, boolean isFirst) {
+        boolean locksIndex = conflicts && !(space.use() instanceof Use.HeapChunk chunk && chunk.kind() == HeapKind.DATA);
+        if (locksIndex) {
+            indexLocks.put(lease, range);
+        }
+        if (residence != null && (locksIndex || isFirst)) {
+            residence.pass();
+        }
+    }
+
+    /// The key of a lease is dead.
+    public void unlock(long lease) {
+        indexLocks.remove(lease);
     }
 
     /// Gives all of it to `free`.

@@ -1,6 +1,7 @@
 package io.leasehold.structures.internal.map.layout;
 
 import io.leasehold.lease.HeapKind;
+import io.leasehold.lease.internal.resident.ResidentMemory;
 import io.leasehold.structures.internal.memory.Access;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -97,6 +98,13 @@ public final class BucketPair {
     public void take(Access access, int position) {
         copy(access.data(position), 0);
         copy(access.data(position + 1), SubtableShape.COMBINED_WORDS);
+    }
+
+    /// Reads the pair in the node's own memory.
+    public void read(ResidentMemory memory, long subtableAddress) {
+        subtable = subtableAddress;
+        memory.read(subtable + SubtableShape.offset(first), words, 0, SubtableShape.COMBINED_WORDS);
+        memory.read(subtable + SubtableShape.offset(second), words, SubtableShape.COMBINED_WORDS, SubtableShape.COMBINED_WORDS);
     }
 
     private void copy(MemorySegment from, int start) {

@@ -37,13 +37,13 @@ public final class KeyValueBlock {
     public static final int ROW_BYTES_MAX = VALUE_BYTES_MAX + Row.HEADER_BYTES;
 
     static final int HASH_OFFSET = 16;
-    private static final int KEY_CODEC_OFFSET = 2;
-    private static final int VALUE_CODEC_OFFSET = 4;
-    private static final int KEY_LENGTH_OFFSET = 8;
-    private static final int VALUE_LENGTH_OFFSET = 12;
-    private static final int EXPIRY_OFFSET = 24;
-    private static final int VALUE_CHECK_OFFSET = 32;
-    private static final int KEY_CHECK_OFFSET = 36;
+    static final int KEY_CODEC_OFFSET = 2;
+    static final int VALUE_CODEC_OFFSET = 4;
+    static final int KEY_LENGTH_OFFSET = 8;
+    static final int VALUE_LENGTH_OFFSET = 12;
+    static final int EXPIRY_OFFSET = 24;
+    static final int VALUE_CHECK_OFFSET = 32;
+    static final int KEY_CHECK_OFFSET = 36;
 
     private static final ValueLayout.OfShort SHORT = ValueLayout.JAVA_SHORT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
     private static final ValueLayout.OfInt INT = ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);

@@ -62,7 +62,7 @@ public record MapRoot(long address, int seed, SubtableShape shape, int rootDepth
     static final int ENTRIES_OFFSET = DEPTH_OFFSET + 64;
     static final int CODEC_NAME_BYTES_MAX = 60;
 
-    private static final int HEADER_BYTES = COUNTERS_OFFSET;
+    public static final int HEADER_BYTES = COUNTERS_OFFSET;
     private static final int SEED_OFFSET = 8;
     private static final int SHAPE_OFFSET = 16;
     private static final int ROOT_DEPTH_OFFSET = 20;
@@ -96,20 +96,26 @@ public record MapRoot(long address, int seed, SubtableShape shape, int rootDepth
                 create(memory, options, keyCodec, valueCodec, expectedSize, seed, budget);
             }
             // Read after the magic, which is written after all that is read here.
-            MemorySegment header = header(memory, access, budget);
-            if (header.get(LONG, 0) != MAGIC && header.get(LONG, 0) != UPGRADED_MAGIC) {
-                throw new IllegalArgumentException("there is no map of this format here: its first word is 0x"
-                        + Long.toHexString(header.get(LONG, 0)) + ", not 0x" + Long.toHexString(MAGIC));
-            }
-            checkCodec("keys", name(header, KEY_CODEC_OFFSET), keyCodec);
-            checkCodec("values", name(header, VALUE_CODEC_OFFSET), valueCodec);
-            int rootDepth = header.get(INT, ROOT_DEPTH_OFFSET);
-            if (rootDepth < 0 || Math.max(rootDepth, header.get(INT, MAX_DEPTH_OFFSET)) > HashBits.DEPTH_MAX) {
-                throw new IllegalArgumentException("the map's root is damaged: its directory may be deeper than " + HashBits.DEPTH_MAX);
-            }
-            return new MapRoot(memory.root(), header.get(INT, SEED_OFFSET), new SubtableShape(header.get(INT, SHAPE_OFFSET)), rootDepth,
-                    Math.max(rootDepth, header.get(INT, MAX_DEPTH_OFFSET)));
+            return decode(memory.root(), header(memory, access, budget), keyCodec, valueCodec);
         }
+    }
+
+    /// Reads the first [#HEADER_BYTES] of the root at `address`.
+    ///
+    /// @throws IllegalArgumentException if the map has other codecs, or is no map
+    public static MapRoot decode(long address, MemorySegment header, String keyCodec, String valueCodec) {
+        if (header.get(LONG, 0) != MAGIC && header.get(LONG, 0) != UPGRADED_MAGIC) {
+            throw new IllegalArgumentException("there is no map of this format here: its first word is 0x"
+                    + Long.toHexString(header.get(LONG, 0)) + ", not 0x" + Long.toHexString(MAGIC));
+        }
+        checkCodec("keys", name(header, KEY_CODEC_OFFSET), keyCodec);
+        checkCodec("values", name(header, VALUE_CODEC_OFFSET), valueCodec);
+        int rootDepth = header.get(INT, ROOT_DEPTH_OFFSET);
+        if (rootDepth < 0 || Math.max(rootDepth, header.get(INT, MAX_DEPTH_OFFSET)) > HashBits.DEPTH_MAX) {
+            throw new IllegalArgumentException("the map's root is damaged: its directory may be deeper than " + HashBits.DEPTH_MAX);
+        }
+        return new MapRoot(address, header.get(INT, SEED_OFFSET), new SubtableShape(header.get(INT, SHAPE_OFFSET)), rootDepth,
+                Math.max(rootDepth, header.get(INT, MAX_DEPTH_OFFSET)));
     }
 
     /// The names of the codecs of keys and values in the first bytes of a root.

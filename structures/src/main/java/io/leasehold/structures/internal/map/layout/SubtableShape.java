@@ -20,6 +20,7 @@ public record SubtableShape(int groups) {
     public static final int COMBINED_BYTES = 2 * BUCKET_BYTES;
     public static final int GROUP_BUCKETS = 3;
     static final int GROUP_BYTES = GROUP_BUCKETS * BUCKET_BYTES;
+    public static final int MERGE_LOAD_EIGHTHS = 3;
     public static final int GROUPS_MIN = 2;
     /// Such that a choice of 18 bits still picks each bucket about equally often.
     public static final int GROUPS_MAX = 1 << 12;
@@ -85,6 +86,33 @@ public record SubtableShape(int groups) {
             }
         }
         return count;
+    }
+
+    /// The index of an empty slot for a key with `hash`, in the emptier of its buckets in a new subtable; negative if there is none.
+    public int emptySlot(long[] image, long hash) {
+        int best = -1;
+        int most = 0;
+        for (int combined : new int[] {first(hash), second(hash)}) {
+            int start = offset(combined) / Long.BYTES;
+            int empty = 0;
+            int index = -1;
+            for (int i = start; i < start + COMBINED_WORDS; i++) {
+                if (!isHeader(i) && image[i] == 0) {
+                    empty++;
+                    index = i;
+                }
+            }
+            if (empty > most) {
+                most = empty;
+                best = index;
+            }
+        }
+        return best;
+    }
+
+    /// Whether two siblings with so many entries together are to be merged.
+    public boolean isSparse(int entries) {
+        return entries * 8 <= slots() * MERGE_LOAD_EIGHTHS;
     }
 
     /// The slots of a subtable.

@@ -47,7 +47,7 @@ import org.jspecify.annotations.Nullable;
 /// merged one stays where it is until both siblings have been forwarded and flipped.
 ///
 /// *When*: a subtable is split when both buckets of a key are full, at a load of about 0.9. Two siblings are merged when they
-/// hold at most [#MERGE_LOAD_EIGHTHS] eighths of what one can. So a merged subtable has to more than double before it is split,
+/// hold at most [SubtableShape#MERGE_LOAD_EIGHTHS] eighths of what one can. So a merged subtable has to more than double before it is split,
 /// and halves of one that was just split have to lose more than half of their entries before they are merged: whatever one does,
 /// half a subtable of insertions or removals pays for undoing it. The directory does not become less deep, and the map never
 /// less than one subtable, with which it began.
@@ -56,10 +56,8 @@ import org.jspecify.annotations.Nullable;
 /// subtables are not merged: see the tests named after the faults that this has. An entry cannot get lost, appear twice or
 /// flicker here, because it is in one place only at any time that counts.
 public final class Resizer {
-    /// See above.
-    static final int MERGE_LOAD_EIGHTHS = 3;
     /// Merges that one removal may lead to.
-    private static final int MERGES_MAX = 24;
+    public static final int MERGES_MAX = 24;
     /// Of how many removals one looks whether there is something to merge, as a part of a subtable's slots.
     private static final int LOOKS_PER_SUBTABLE = 8;
     private static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG.withOrder(ByteOrder.LITTLE_ENDIAN);
@@ -133,7 +131,11 @@ public final class Resizer {
     /// Whether a removal is one of those after which to [#mergeAround]: one in an eighth of a subtable's slots, by chance, so that
     /// nobody has to count and it does not matter who removes.
     public boolean looksAround() {
-        return memory.random().nextInt(Math.max(1, shape.slots() / LOOKS_PER_SUBTABLE)) == 0;
+        return memory.random().nextInt(removalsPerLook(shape)) == 0;
+    }
+
+    public static int removalsPerLook(SubtableShape shape) {
+        return Math.max(1, shape.slots() / LOOKS_PER_SUBTABLE);
     }
 
     /// Merges the subtable of `hash` with its sibling if they are sparse, and what comes of it with its sibling, and so on. Gives
@@ -164,10 +166,6 @@ public final class Resizer {
     /// What the number of entries of a subtable and its sibling says.
     private enum Load {
         DENSE, SPARSE, DEEPER_SIBLING
-    }
-
-    private boolean isSparse(int entries) {
-        return entries * 8 <= shape.slots() * MERGE_LOAD_EIGHTHS;
     }
 
     /// One try, by one thread.
@@ -324,9 +322,9 @@ public final class Resizer {
                 int own = SubtableShape.entries(words(access, position));
                 int others = SubtableShape.entries(words(access, position + 1));
                 if (!hasEqualSibling()) {
-                    return isSparse(own) && isSparse(others) ? Load.DEEPER_SIBLING : Load.DENSE;
+                    return shape.isSparse(own) && shape.isSparse(others) ? Load.DEEPER_SIBLING : Load.DENSE;
                 }
-                return isSparse(own + others) ? Load.SPARSE : Load.DENSE;
+                return shape.isSparse(own + others) ? Load.SPARSE : Load.DENSE;
             }
         }
 
@@ -388,7 +386,7 @@ public final class Resizer {
             first.read(access);
             second.read(access);
             boolean isBusy = first.movedHeader() != 0 || second.movedHeader() != 0 || first.hasBegun() || second.hasBegun();
-            return !isBusy && isSparse(first.entries() + second.entries());
+            return !isBusy && shape.isSparse(first.entries() + second.entries());
         }
 
         /// @return whether they are one now; if not, because there is no room for an entry, each is a copy of itself

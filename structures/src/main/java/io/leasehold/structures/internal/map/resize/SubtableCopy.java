@@ -70,7 +70,8 @@ final class SubtableCopy {
     ///
     /// @return the header that says so, or 0 if there is no room for one: nothing was written
     long merge(HeldSubtable first, HeldSubtable second, long block) {
-        MemorySegment image = image(1);
+        long[] words = new long[shape.words()];
+        MemorySegment image = MemorySegment.ofArray(words);
         headers(image, 0, first.depth() - 1, first.suffix());
         put(image, first);
         int[] displaced = new int[second.words()];
@@ -86,7 +87,7 @@ final class SubtableCopy {
         }
         long[] hashes = hashes(second, displaced, count);
         for (int i = 0; i < count; i++) {
-            int slot = emptySlot(image, hashes[i]);
+            int slot = shape.emptySlot(words, hashes[i]);
             if (slot < 0) {
                 return 0;
             }
@@ -112,28 +113,6 @@ final class SubtableCopy {
                 image.setAtIndex(LONG, i, SlotWord.thaw(old.word(i)));
             }
         }
-    }
-
-    /// The index of an empty slot for a key with `hash`, in the emptier of its buckets; negative if there is none.
-    private int emptySlot(MemorySegment image, long hash) {
-        int best = -1;
-        int most = 0;
-        for (int combined : new int[] {shape.first(hash), shape.second(hash)}) {
-            int start = SubtableShape.offset(combined) / Long.BYTES;
-            int empty = 0;
-            int index = -1;
-            for (int i = start; i < start + SubtableShape.COMBINED_WORDS; i++) {
-                if (!SubtableShape.isHeader(i) && image.getAtIndex(LONG, i) == 0) {
-                    empty++;
-                    index = i;
-                }
-            }
-            if (empty > most) {
-                most = empty;
-                best = index;
-            }
-        }
-        return best;
     }
 
     /// The hashes of entries, from the headers of their blocks. The blocks cannot change: nobody retires what a frozen slot refers

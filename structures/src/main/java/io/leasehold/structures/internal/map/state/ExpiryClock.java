@@ -75,7 +75,8 @@ public final class ExpiryClock {
         return now() - instant >= 0;
     }
 
-    private void note() {
+    /// Notes that the map has entries that expire.
+    public void note() {
         if (!isInUse) {
             isInUse = true;
         }

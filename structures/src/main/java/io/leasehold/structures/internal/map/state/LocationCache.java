@@ -87,11 +87,6 @@ public final class LocationCache {
             return slot;
         }
 
-        /// Whether a slot, as [LocationCache#put] takes it, has this position in its subtable.
-        public boolean hasPositionOf(long slotWithBucket) {
-            return (slot ^ slotWithBucket) % Memory.GRANULE == 0;
-        }
-
         /// Moves the guess to the same position in `subtable`, if it lies in another. A split leaves each entry at its position.
         ///
         /// @param pair located for the key
@@ -139,7 +134,6 @@ public final class LocationCache {
     private final Hasher64 tagger;
     private final LongSupplier freeHeapBytes;
     private final AtomicBoolean isGrowing = new AtomicBoolean();
-    private final MissRate misses = new MissRate();
     private volatile Table table;
 
     /// The sets, in segments that get their memory when they are first needed.
@@ -199,11 +193,6 @@ public final class LocationCache {
     /// The memory that the table takes when all its segments are in use.
     long bytes() {
         return (long) table.sets * SET_BYTES;
-    }
-
-    /// Those who try a location report here whether it was right.
-    public MissRate misses() {
-        return misses;
     }
 
     /// What stands for a key here, and for no other.

@@ -3,7 +3,6 @@ package io.leasehold.structures.internal.memory.leased;
 import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.Batch;
-import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.HeapKind;
 import io.leasehold.lease.Lease;
 import io.leasehold.lease.LeaseExpiredException;
@@ -96,9 +95,6 @@ final class LeasedAccess implements Access {
     }
 
     private int read(HeapKind kind, long address, int lengthBytes, long youngest) {
-        if (lengthBytes > memory.dataReadBytesMax() && kind == HeapKind.DATA) {
-            throw CapacityException.of("a block of " + lengthBytes + " bytes is too long for a call");
-        }
         Lease lease = pin(kind, address, lengthBytes, youngest);
         return lease == null ? notAdded() : read(lease, offsetIn(lease, address), lengthBytes);
     }

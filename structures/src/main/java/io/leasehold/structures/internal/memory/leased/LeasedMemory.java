@@ -16,7 +16,7 @@ import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.RemoteAddress;
 import io.leasehold.lease.RemoteHeap;
 import io.leasehold.lease.Session;
-import io.leasehold.lease.call.Caller;
+import io.leasehold.lease.internal.resident.ResidentCaller;
 import io.leasehold.structures.Protection;
 import io.leasehold.structures.internal.memory.Access;
 import io.leasehold.structures.internal.memory.Exclusive;
@@ -67,8 +67,6 @@ public final class LeasedMemory implements HeapMemory {
     private final @Nullable NewBlocks newBlocks;
     private volatile boolean closed;
     private volatile boolean isWriter;
-    /// Set before the memory is used.
-    private int dataReadBytesMax = Integer.MAX_VALUE;
 
     public LeasedMemory(Session session, RemoteHeap heap, Protection protection, LeaseTerms terms, LongSupplier clock,
             RandomGenerator random) {
@@ -181,18 +179,9 @@ public final class LeasedMemory implements HeapMemory {
         }
     }
 
-    /// Has READs of DATA blocks that are longer than `bytes` fail with a `CapacityException`, before their doorbell.
-    public void limitReads(int bytes) {
-        dataReadBytesMax = bytes;
-    }
-
-    int dataReadBytesMax() {
-        return dataReadBytesMax;
-    }
-
-    /// The way to have the node run operations on this heap; `null` if it cannot, or if the link gains nothing from that.
-    public @Nullable Caller caller(boolean onAnyLink) {
-        return protection == Protection.STRUCTURE && (onAnyLink || heap.prefersCalls()) ? heap.caller().orElse(null) : null;
+    /// The way to have the node run operations on this heap; `null` if it cannot.
+    public @Nullable ResidentCaller caller() {
+        return protection == Protection.STRUCTURE && heap.caller().orElse(null) instanceof ResidentCaller caller ? caller : null;
     }
 
     /// Fails as a one-sided operation would before it posts anything. After a pause of this process, or some way into an outage, an update

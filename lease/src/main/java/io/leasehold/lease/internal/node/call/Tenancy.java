@@ -1,0 +1,86 @@
+package io.leasehold.lease.internal.node.call;
+
+import io.leasehold.lease.HeapKind;
+import io.leasehold.lease.internal.node.grant.NodeSession;
+import io.leasehold.lease.internal.node.memory.FreeRanges.Span;
+import io.leasehold.lease.internal.node.memory.NodeHeap;
+import io.leasehold.lease.internal.node.memory.Residence;
+import io.leasehold.lease.internal.resident.GrowingBuffer;
+import io.leasehold.lease.internal.resident.Resident;
+import java.nio.ByteBuffer;
+import java.util.List;
+
+/// One session's use of the resident engine of one heap, with the policy's latest word on it. Thread-safe.
+final class Tenancy implements Residence.Guest {
+    final NodeSession session;
+    final NodeHeap heap;
+    private final Residence residence;
+    private final Resident.Client client;
+    private final Tenants tenants;
+    private volatile boolean isAdmitted = true;
+    private volatile boolean mayWrite;
+    /// Only the control thread uses it.
+    private boolean wasReviewed;
+
+    Tenancy(NodeSession session, NodeHeap heap, Residence residence, Resident.Client client, Tenants tenants) {
+        this.session = session;
+        this.heap = heap;
+        this.residence = residence;
+        this.client = client;
+        this.tenants = tenants;
+    }
+
+    /// Returns false if the tenancy has ended, and the engine has not seen the request.
+    boolean serve(ByteBuffer request, boolean isUpdate, GrowingBuffer response) {
+        boolean isIdle;
+        residence.enter(this);
+        try {
+            if (!isAdmitted) {
+                return false;
+            }
+            client.serve(request, isUpdate && mayWrite, response);
+            isIdle = client.isIdle();
+        } finally {
+            residence.leave();
+        }
+        if (isIdle) {
+            tenants.endSoonIfIdle(this);
+        }
+        return true;
+    }
+
+    @Override
+    public boolean isAdmitted() {
+        return isAdmitted;
+    }
+
+    @Override
+    public List<Span> supply(HeapKind kind, long minBytes, long preferredBytes) {
+        return tenants.heaps().extentsAtHand(session, heap, kind, minBytes, preferredBytes);
+    }
+
+    // The control thread calls the rest.
+
+    void setMayWrite(boolean may) {
+        mayWrite = may;
+    }
+
+    /// Notes a review, and returns whether there was an earlier one.
+    boolean review() {
+        boolean before = wasReviewed;
+        wasReviewed = true;
+        return before;
+    }
+
+    /// Returns whether it has ended now. The engine does nothing more for the session afterwards.
+    boolean end(boolean onlyIfIdle) {
+        boolean wasAdmitted = isAdmitted;
+        residence.excluding(() -> {
+            if (isAdmitted && (!onlyIfIdle || client.isIdle())) {
+                isAdmitted = false;
+                client.close();
+            }
+        });
+        return wasAdmitted && !isAdmitted;
+    }
+}

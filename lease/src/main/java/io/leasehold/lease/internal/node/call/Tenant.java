@@ -1,0 +1,90 @@
+package io.leasehold.lease.internal.node.call;
+
+import io.leasehold.lease.internal.node.grant.NodeSession;
+import io.leasehold.lease.internal.resident.GrowingBuffer;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// The way of one session to the resident engines, whichever link its calls take. Thread-safe.
+public final class Tenant {
+    private static final int RESPONSE_BYTES = 256;
+    /// A node that is closing runs no more tasks.
+    private static final long ADMISSION_SECONDS = 5;
+
+    final NodeSession session;
+    private final Tenants tenants;
+    /// In the order of their heaps' ids. Only the control thread replaces it.
+    private volatile Tenancy[] tenancies = {};
+
+    Tenant(NodeSession session, Tenants tenants) {
+        this.session = session;
+        this.tenants = tenants;
+    }
+
+    /// Has the engine of the heap `allocation` serve a request on this thread. It allocates nothing.
+    ///
+    /// @param isUpdate whether the client accepts that the call changes something
+    /// @return false if the session has to be [admitted][#admit] first
+    public boolean serve(long allocation, ByteBuffer request, boolean isUpdate, GrowingBuffer response) {
+        Tenancy tenancy = find(allocation);
+        return tenancy != null && tenancy.serve(request, isUpdate, response);
+    }
+
+    /// Has the control thread ask the policy, and then run `decided`, whatever the decision.
+    public void admit(long allocation, Runnable decided) {
+        tenants.admitSoon(this, allocation, decided);
+    }
+
+    /// Serves a request, or returns `null` if the session has to be admitted first.
+    byte @Nullable [] respond(long allocation, byte[] request, boolean isUpdate) {
+        GrowingBuffer response = new GrowingBuffer(RESPONSE_BYTES);
+        return serve(allocation, ByteBuffer.wrap(request), isUpdate, response)
+                ? Arrays.copyOf(response.bytes().array(), response.bytes().position()) : null;
+    }
+
+    /// Serves a request of the local link, and waits for the admission if it must.
+    byte[] call(long allocation, byte[] request) {
+        byte[] response = respond(allocation, request, true);
+        if (response == null) {
+            CompletableFuture<Boolean> decided = new CompletableFuture<>();
+            admit(allocation, () -> decided.complete(true));
+            decided.completeOnTimeout(false, ADMISSION_SECONDS, TimeUnit.SECONDS).join();
+            response = respond(allocation, request, true);
+        }
+        return response == null ? new byte[0] : response;
+    }
+
+    @Nullable Tenancy find(long allocation) {
+        Tenancy[] all = tenancies;
+        int low = 0;
+        int high = all.length;
+        while (low < high) {
+            int middle = (low + high) >>> 1;
+            if (all[middle].heap.id() < allocation) {
+                low = middle + 1;
+            } else {
+                high = middle;
+            }
+        }
+        return low < all.length && all[low].heap.id() == allocation ? all[low] : null;
+    }
+
+    List<Tenancy> tenancies() {
+        return Arrays.asList(tenancies);
+    }
+
+    void add(Tenancy added) {
+        tenancies = Stream.concat(Stream.of(tenancies), Stream.of(added)).sorted(Comparator.comparingLong(each -> each.heap.id()))
+                .toArray(Tenancy[]::new);
+    }
+
+    void remove(Tenancy removed) {
+        tenancies = Stream.of(tenancies).filter(each -> !each.equals(removed)).toArray(Tenancy[]::new);
+    }
+}

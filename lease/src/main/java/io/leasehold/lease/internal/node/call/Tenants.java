@@ -1,0 +1,187 @@
+package io.leasehold.lease.internal.node.call;
+
+import io.leasehold.lease.HeapKind;
+import io.leasehold.lease.NodeOptions;
+import io.leasehold.lease.internal.node.fabric.NodeFabric;
+import io.leasehold.lease.internal.node.grant.NodeSession;
+import io.leasehold.lease.internal.node.grant.Permissions;
+import io.leasehold.lease.internal.node.memory.CheckedMemory;
+import io.leasehold.lease.internal.node.memory.FreeRanges.Span;
+import io.leasehold.lease.internal.node.memory.NodeHeap;
+import io.leasehold.lease.internal.node.memory.Residence;
+import io.leasehold.lease.internal.resident.Entrances;
+import io.leasehold.lease.internal.resident.Resident;
+import io.leasehold.lease.internal.resident.ResidentProvider;
+import io.leasehold.lease.internal.time.TimingWheel;
+import io.leasehold.lease.internal.time.TimingWheel.Timer;
+import io.leasehold.rdma.RdmaException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.ServiceLoader;
+import java.util.Set;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+
+/// Decides which sessions may call the resident engine of which heap. A heap has an engine while a session uses it. Only the control
+/// thread uses this class, except for the methods that end in `Soon` or `SoonIfIdle`.
+///
+/// The control thread asks the policy again after each term, so a call neither waits for it nor reads a clock.
+public final class Tenants {
+    private static final System.Logger LOG = System.getLogger(Tenants.class.getName());
+    /// A session works one-sidedly on further heaps.
+    private static final int TENANCIES_MAX = 1024;
+
+    /// The heaps of the node.
+    public interface Heaps {
+        @Nullable NodeHeap findHeap(long id);
+
+        /// Allocates extents of at least `minBytes` each, or none if a request for them would have to wait or fail.
+        List<Span> extentsAtHand(NodeSession session, NodeHeap heap, HeapKind kind, long minBytes, long preferredBytes);
+    }
+
+    private record Engine(Residence residence, Resident resident, Set<Tenancy> tenancies) {
+    }
+
+    private final @Nullable ResidentProvider provider =
+            ServiceLoader.load(ResidentProvider.class, ResidentProvider.class.getClassLoader()).findFirst().orElse(null);
+    private final NodeOptions options;
+    private final long epoch;
+    private final NodeFabric fabric;
+    private final Heaps heaps;
+    private final Permissions permissions;
+    private final Executor controlThread;
+    private final TimingWheel<Runnable> wheel;
+    private final Timer<Runnable> reviews = new Timer<>(this::review);
+    private final Map<NodeSession, Tenant> tenants = new HashMap<>();
+    private final Map<NodeHeap, Engine> engines = new LinkedHashMap<>();
+
+    public Tenants(NodeOptions options, long epoch, NodeFabric fabric, Heaps heaps, Executor controlThread, TimingWheel<Runnable> wheel) {
+        this.options = options;
+        this.epoch = epoch;
+        this.fabric = fabric;
+        this.heaps = heaps;
+        permissions = new Permissions(options.policy());
+        this.controlThread = controlThread;
+        this.wheel = wheel;
+    }
+
+    /// The name of the node's resident engine, or `null` if it has none.
+    public @Nullable String providerName() {
+        return provider == null ? null : provider.name();
+    }
+
+    Heaps heaps() {
+        return heaps;
+    }
+
+    public void begin(NodeSession session) {
+        Tenant tenant = new Tenant(session, this);
+        tenants.put(session, tenant);
+        if (provider != null && fabric.isSoftware()) {
+            Entrances.add(epoch, session.id, tenant::call);
+        }
+    }
+
+    /// The tenant of a session that has not ended.
+    public Tenant of(NodeSession session) {
+        return Objects.requireNonNull(tenants.get(session));
+    }
+
+    /// No engine does anything for the session after this has returned.
+    public void end(NodeSession session) {
+        Tenant tenant = tenants.remove(session);
+        if (tenant != null) {
+            Entrances.remove(epoch, session.id);
+            tenant.tenancies().forEach(tenancy -> end(tenant, tenancy, false));
+        }
+    }
+
+    /// Ends all calls on a heap that is about to be destroyed.
+    public void destroying(NodeHeap heap) {
+        Engine engine = engines.get(heap);
+        if (engine != null) {
+            List.copyOf(engine.tenancies).forEach(tenancy -> end(of(tenancy.session), tenancy, false));
+        }
+    }
+
+    void admitSoon(Tenant tenant, long allocation, Runnable decided) {
+        controlThread.execute(() -> {
+            try {
+                admit(tenant, allocation);
+            } catch (RdmaException e) {
+                LOG.log(System.Logger.Level.WARNING, "the device has no loopback queue pair for calls, so clients work one-sidedly", e);
+            }
+            decided.run();
+        });
+    }
+
+    private void admit(Tenant tenant, long allocation) {
+        NodeHeap heap = heaps.findHeap(allocation);
+        if (provider == null || heap == null || tenant.session.ended || tenant.find(allocation) != null
+                || tenant.tenancies().size() == TENANCIES_MAX || !permissions.mayOpen(tenant.session, heap.target())) {
+            return;
+        }
+        Engine engine = engines.get(heap);
+        if (engine == null) {
+            engine = attach(provider, heap);
+            engines.put(heap, engine);
+        }
+        Tenancy tenancy = new Tenancy(tenant.session, heap, engine.residence, engine.resident.admit(), this);
+        tenancy.setMayWrite(permissions.mayCallUpdates(tenant.session, heap.target()));
+        engine.tenancies.add(tenancy);
+        tenant.add(tenancy);
+        reviewLater();
+    }
+
+    private Engine attach(ResidentProvider from, NodeHeap heap) {
+        var atomics = fabric.atomics();
+        Residence residence = heap.openResidence(controlThread);
+        var memory = new CheckedMemory(heap, residence, fabric.memory(), from.firstAddress(options.node()), atomics, options.clock());
+        return new Engine(residence, from.attach(memory), new LinkedHashSet<>());
+    }
+
+    void endSoonIfIdle(Tenancy tenancy) {
+        controlThread.execute(() -> {
+            if (tenancy.isAdmitted()) {
+                end(of(tenancy.session), tenancy, true);
+            }
+        });
+    }
+
+    private void end(Tenant tenant, Tenancy tenancy, boolean onlyIfIdle) {
+        if (tenancy.end(onlyIfIdle)) {
+            tenant.remove(tenancy);
+            Set<Tenancy> others = Objects.requireNonNull(engines.get(tenancy.heap)).tenancies;
+            others.remove(tenancy);
+            if (others.isEmpty()) {
+                engines.remove(tenancy.heap);
+                tenancy.heap.closeResidence();
+            }
+        }
+    }
+
+    /// Asks the policy again about all tenancies, and ends those that their sessions never came back to.
+    public void review() {
+        List<Tenancy> all = new ArrayList<>();
+        engines.values().forEach(engine -> all.addAll(engine.tenancies));
+        for (Tenancy tenancy : all) {
+            tenancy.setMayWrite(permissions.mayCallUpdates(tenancy.session, tenancy.heap.target()));
+            boolean mayRead = permissions.mayOpen(tenancy.session, tenancy.heap.target());
+            if (!mayRead || tenancy.review()) {
+                end(of(tenancy.session), tenancy, mayRead);
+            }
+        }
+        reviewLater();
+    }
+
+    private void reviewLater() {
+        if (!engines.isEmpty() && !reviews.isSet()) {
+            wheel.set(reviews, options.clock().getAsLong() + NodeCalls.permitTerm(options).toNanos());
+        }
+    }
+}

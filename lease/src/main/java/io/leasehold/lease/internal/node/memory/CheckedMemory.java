@@ -1,0 +1,168 @@
+package io.leasehold.lease.internal.node.memory;
+
+import static java.lang.foreign.ValueLayout.JAVA_BYTE;
+import static java.lang.foreign.ValueLayout.JAVA_LONG;
+
+import io.leasehold.lease.HeapKind;
+import io.leasehold.lease.internal.protocol.ControlMessage.Range;
+import io.leasehold.lease.internal.resident.Declined;
+import io.leasehold.lease.internal.resident.ResidentMemory;
+import java.lang.foreign.MemorySegment;
+import java.lang.invoke.VarHandle;
+import java.util.function.LongSupplier;
+
+/// Confines a resident engine to its heap. Only the thread that has entered the [Residence] uses it.
+public final class CheckedMemory implements ResidentMemory {
+    private final NodeHeap heap;
+    private final Allocation root;
+    private final Residence residence;
+    private final MemorySegment memory;
+    private final long firstAddress;
+    private final Atomics atomics;
+    private final LongSupplier clock;
+
+    /// Creates the view on the control thread.
+    ///
+    /// @param firstAddress what the engine calls the first byte of `memory`
+    public CheckedMemory(NodeHeap heap, Residence residence, MemorySegment memory, long firstAddress, Atomics atomics, LongSupplier clock) {
+        this.heap = heap;
+        root = heap.root();
+        this.residence = residence;
+        this.memory = memory;
+        this.firstAddress = firstAddress;
+        this.atomics = atomics;
+        this.clock = clock;
+    }
+
+    /// The offset of a range that lies in the heap. Every access gets its offset here.
+    private long checked(long address, long lengthBytes) {
+        long offset = address - firstAddress;
+        if (offset % Long.BYTES != 0 || lengthBytes < 0 || residence.find(offset, lengthBytes) == null) {
+            throw new Declined("a pointer leads out of the heap");
+        }
+        return offset;
+    }
+
+    @Override
+    public String name() {
+        return heap.name();
+    }
+
+    @Override
+    public long root() {
+        return firstAddress + root.offset();
+    }
+
+    @Override
+    public long rootBytes() {
+        return root.lengthBytes();
+    }
+
+    @Override
+    public long nanos() {
+        return clock.getAsLong();
+    }
+
+    @Override
+    public long word(long address) {
+        long word = memory.get(JAVA_LONG, checked(address, Long.BYTES));
+        VarHandle.acquireFence();
+        return word;
+    }
+
+    @Override
+    public void read(long address, long[] into, int at, int count) {
+        MemorySegment.copy(memory, JAVA_LONG, checked(address, (long) count * Long.BYTES), into, at, count);
+        VarHandle.acquireFence();
+    }
+
+    @Override
+    public void read(long address, byte[] into, int at, int length) {
+        MemorySegment.copy(memory, JAVA_BYTE, checked(address, length), into, at, length);
+        VarHandle.acquireFence();
+    }
+
+    @Override
+    public void setWord(long address, long word) {
+        VarHandle.releaseFence();
+        memory.set(JAVA_LONG, checked(address, Long.BYTES), word);
+    }
+
+    @Override
+    public void write(long address, long[] from, int count) {
+        MemorySegment.copy(from, 0, memory, JAVA_LONG, checked(address, (long) count * Long.BYTES), count);
+    }
+
+    @Override
+    public void write(long address, byte[] from, int length) {
+        MemorySegment.copy(from, 0, memory, JAVA_BYTE, checked(address, length), length);
+    }
+
+    @Override
+    public boolean compareAndSet(long address, long expected, long desired) {
+        return atomics.compareAndSet(checked(address, Long.BYTES), expected, desired);
+    }
+
+    @Override
+    public void add(long address, long addend) {
+        atomics.add(checked(address, Long.BYTES), addend);
+    }
+
+    @Override
+    public int atomicsMax() {
+        return atomics.quickCount();
+    }
+
+    @Override
+    public boolean isLocked(long address, long lengthBytes) {
+        long offset = address - firstAddress;
+        for (Range locked : heap.indexLocks()) {
+            if (locked.offset() < offset + lengthBytes && offset < locked.offset() + locked.lengthBytes()) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    @Override
+    public boolean has(HeapKind kind, int lengthBytes) {
+        return residence.has(kind, NodeMemory.roundUp(lengthBytes));
+    }
+
+    @Override
+    public void reserve(HeapKind kind, int lengthBytes) {
+        if (!has(kind, lengthBytes)) {
+            residence.replenish(kind, NodeMemory.roundUp(lengthBytes));
+            if (!has(kind, lengthBytes)) {
+                throw new Declined("the node has no memory at hand");
+            }
+        }
+    }
+
+    @Override
+    public long allocate(HeapKind kind, int lengthBytes) {
+        long offset = residence.allocate(kind, NodeMemory.roundUp(lengthBytes));
+        if (offset < 0) {
+            throw new Declined("the engine has no memory at hand");
+        }
+        return firstAddress + offset;
+    }
+
+    @Override
+    public void retire(long address, int lengthBytes) {
+        long offset = address - firstAddress;
+        if (offset > 0 && offset % NodeMemory.GRANULE_BYTES == 0 && lengthBytes > 0) {
+            residence.retire(offset, NodeMemory.roundUp(lengthBytes));
+        }
+    }
+
+    @Override
+    public void pause() {
+        residence.pause();
+    }
+
+    @Override
+    public void noteLeak() {
+        residence.noteLeak();
+    }
+}

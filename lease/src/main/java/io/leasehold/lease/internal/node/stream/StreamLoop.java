@@ -1,0 +1,221 @@
+package io.leasehold.lease.internal.node.stream;
+
+import com.google.common.util.concurrent.Uninterruptibles;
+import io.leasehold.lease.internal.node.call.Tenant;
+import io.leasehold.rdma.Yielding;
+import io.leasehold.rdma.internal.stream.ByteStream;
+import java.io.Closeable;
+import java.io.IOException;
+import java.lang.System.Logger.Level;
+import java.net.ProtocolException;
+import java.nio.channels.SelectionKey;
+import java.nio.channels.Selector;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+
+/// One thread that serves any number of streams. Thread-safe.
+///
+/// Waking it takes longer than a call, so after work it polls and yields for a time that grows while that pays. It polls sockets through
+/// the selector, and a stream in shared memory directly for as long as that is busy.
+final class StreamLoop {
+    private static final System.Logger LOG = System.getLogger(StreamLoop.class.getName());
+    private static final long PATIENCE_MIN_NANOS = 20_000;
+    private static final long PATIENCE_MAX_NANOS = 200_000;
+    /// While only shared memory is busy, the loop makes system calls once in so many rounds.
+    private static final int ROUNDS_PER_SELECT = 32;
+    private static final long SHRINK_NANOS = 1_000_000_000;
+
+    private final LongSupplier clock;
+    private final Selector selector;
+    private final Thread thread;
+    private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
+    private volatile boolean isClosed;
+    // Only the thread uses the rest.
+    private final Set<ServedStream> streams = new HashSet<>();
+    /// Those that get a turn without the selector.
+    private final List<ServedStream> awake = new ArrayList<>();
+    private final Consumer<SelectionKey> onSelected = this::selected;
+    private final Yielding yielding = new Yielding();
+    private long patienceNanos = PATIENCE_MIN_NANOS;
+    private long busyNanos;
+    private long socketBusyNanos;
+    private long shrunkNanos;
+    private int rounds;
+
+    StreamLoop(String name, LongSupplier clock) throws IOException {
+        this.clock = clock;
+        selector = Selector.open();
+        busyNanos = clock.getAsLong();
+        socketBusyNanos = busyNanos;
+        shrunkNanos = busyNanos;
+        thread = Thread.ofPlatform().name(name).daemon().start(this::run);
+    }
+
+    /// Takes over a stream, and returns what closes it without waiting.
+    Runnable add(ByteStream stream, Tenant tenant) {
+        ServedStream served = new ServedStream(stream, tenant, clock, decided -> execute(() -> {
+            decided.resume();
+            wake(decided);
+        }));
+        execute(() -> {
+            streams.add(served);
+            try {
+                served.key = stream.channel().register(selector, 0, served);
+                wake(served);
+            } catch (IOException e) {
+                drop(served, e);
+            }
+        });
+        return () -> execute(() -> drop(served));
+    }
+
+    private void execute(Runnable task) {
+        tasks.add(task);
+        selector.wakeup();
+    }
+
+    private void run() {
+        while (!isClosed) {
+            try {
+                runTasks();
+                round();
+            } catch (IOException | RuntimeException | Error e) {
+                // Clients connect again, and repeat their calls.
+                LOG.log(Level.ERROR, "an event loop of the node failed, and closes its streams", e);
+                List.copyOf(streams).forEach(this::drop);
+            }
+        }
+        runTasks();
+        List.copyOf(streams).forEach(this::drop);
+        closeQuietly(selector);
+    }
+
+    private void runTasks() {
+        for (Runnable task = tasks.poll(); task != null; task = tasks.poll()) {
+            task.run();
+        }
+    }
+
+    private void round() throws IOException {
+        long nowNanos = clock.getAsLong();
+        boolean hasWorked = visit(nowNanos);
+        boolean pollsSockets = awake.isEmpty() || nowNanos - socketBusyNanos < PATIENCE_MAX_NANOS || ++rounds % ROUNDS_PER_SELECT == 0;
+        if (hasWorked) {
+            busyNanos = clock.getAsLong();
+            patienceNanos = Math.min(PATIENCE_MAX_NANOS, patienceNanos + patienceNanos / 8);
+        } else if (nowNanos - busyNanos > patienceNanos || (pollsSockets && !yielding.tryYield())) {
+            sleep(nowNanos);
+            return;
+        }
+        if (pollsSockets) {
+            selector.selectNow(onSelected);
+        } else {
+            Thread.onSpinWait();
+        }
+    }
+
+    private boolean visit(long nowNanos) {
+        boolean hasWorked = false;
+        for (int i = awake.size() - 1; i >= 0; i--) {
+            ServedStream served = awake.get(i);
+            if (served.key != null && turn(served)) {
+                hasWorked = true;
+                served.busyNanos = nowNanos;
+                socketBusyNanos = served.stream.isShared() ? socketBusyNanos : nowNanos;
+            }
+            if (served.key == null || !served.stream.isShared() || nowNanos - served.busyNanos > PATIENCE_MAX_NANOS) {
+                trySleep(i);
+            }
+        }
+        return hasWorked;
+    }
+
+    private boolean turn(ServedStream served) {
+        try {
+            return served.turn();
+        } catch (IOException | RuntimeException | Error e) {
+            drop(served, e);
+            return false;
+        }
+    }
+
+    private void trySleep(int index) {
+        ServedStream served = awake.get(index);
+        if (served.key == null || served.trySleep(served.key)) {
+            served.isAwake = false;
+            awake.set(index, awake.getLast());
+            awake.removeLast();
+        }
+    }
+
+    private void sleep(long nowNanos) throws IOException {
+        for (int i = awake.size() - 1; i >= 0; i--) {
+            trySleep(i);
+        }
+        if (nowNanos - shrunkNanos > SHRINK_NANOS) {
+            shrunkNanos = nowNanos;
+            streams.stream().filter(served -> nowNanos - served.busyNanos > SHRINK_NANOS).forEach(ServedStream::shrink);
+        }
+        // A poll of the selector may have consumed the wake-up that belongs to a task.
+        if (awake.isEmpty() && tasks.isEmpty() && !isClosed) {
+            patienceNanos = Math.max(PATIENCE_MIN_NANOS, patienceNanos / 2);
+            selector.select(onSelected);
+        } else {
+            selector.selectNow(onSelected);
+        }
+    }
+
+    private void selected(SelectionKey key) {
+        ServedStream served = (ServedStream) key.attachment();
+        try {
+            served.stream.endWait();
+            wake(served);
+        } catch (IOException e) {
+            drop(served, e);
+        }
+    }
+
+    private void wake(ServedStream served) {
+        if (!served.isAwake) {
+            served.isAwake = true;
+            awake.add(served);
+        }
+    }
+
+    private void drop(ServedStream served, Throwable cause) {
+        switch (cause) {
+            case ProtocolException _ -> LOG.log(Level.WARNING, "the node closes the stream of a client that sent {0}", cause.getMessage());
+            case IOException _ -> LOG.log(Level.DEBUG, "a stream broke: {0}", cause.getMessage());
+            default -> LOG.log(Level.ERROR, "the node failed to serve a stream, and closes it", cause);
+        }
+        drop(served);
+    }
+
+    private void drop(ServedStream served) {
+        served.key = null;
+        if (streams.remove(served)) {
+            closeQuietly(served.stream);
+        }
+    }
+
+    static void closeQuietly(Closeable resource) {
+        try {
+            resource.close();
+        } catch (IOException e) {
+            LOG.log(Level.DEBUG, "closing failed: {0}", e.getMessage());
+        }
+    }
+
+    /// Closes all streams, and waits until the thread has ended.
+    void close() {
+        isClosed = true;
+        selector.wakeup();
+        Uninterruptibles.joinUninterruptibly(thread);
+    }
+}

@@ -1,0 +1,36 @@
+package io.leasehold.lease.internal.resident;
+
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/// Where a session on the local link finds the engine of its node, which is in the same JVM. Thread-safe.
+public final class Entrances {
+    private static final Map<Key, Entrance> OPEN = new ConcurrentHashMap<>();
+
+    /// Runs the requests of one session on the calling thread.
+    @FunctionalInterface
+    public interface Entrance {
+        /// Returns the response, as [ResidentCaller#callEngine] does.
+        byte[] call(long allocation, byte[] request);
+    }
+
+    private record Key(long nodeEpoch, UUID session) {
+    }
+
+    private Entrances() {
+    }
+
+    public static void add(long nodeEpoch, UUID session, Entrance entrance) {
+        OPEN.put(new Key(nodeEpoch, session), entrance);
+    }
+
+    public static void remove(long nodeEpoch, UUID session) {
+        OPEN.remove(new Key(nodeEpoch, session));
+    }
+
+    public static @Nullable Entrance find(long nodeEpoch, UUID session) {
+        return OPEN.get(new Key(nodeEpoch, session));
+    }
+}

@@ -1,0 +1,24 @@
+package io.leasehold.lease.internal.resident;
+
+import java.nio.ByteBuffer;
+
+/// The engine of one heap. The node lets one thread at a time use it and its clients.
+public interface Resident {
+    /// Makes the state of one session, on the control thread.
+    Client admit();
+
+    /// The state of one session. Its two short methods may run while [#serve] waits within [ResidentMemory#reserve] or
+    /// [ResidentMemory#pause].
+    interface Client {
+        /// Runs a request, which may hold anything, and appends a response of at least one byte. It does not throw.
+        ///
+        /// @param request has an array, and is valid only during the call
+        /// @param mayWrite whether the caller has the right to change the heap
+        void serve(ByteBuffer request, boolean mayWrite, GrowingBuffer response);
+
+        /// Whether the node may close it.
+        boolean isIdle();
+
+        void close();
+    }
+}

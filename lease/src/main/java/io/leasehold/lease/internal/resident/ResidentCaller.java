@@ -1,0 +1,24 @@
+package io.leasehold.lease.internal.resident;
+
+import io.leasehold.lease.call.Caller;
+import java.time.Duration;
+
+/// A session's caller, which also knows the shortest way to the node's resident engine. Thread-safe.
+public interface ResidentCaller extends Caller {
+    /// The longest request that a stream carries.
+    int REQUEST_BYTES_MAX = 256 << 10;
+
+    /// Whether the node has a resident engine.
+    boolean hasEngine();
+
+    /// Whether calls of the engine travel on a stream, over TCP or shared memory.
+    boolean hasStream();
+
+    /// Whether the engine is in this JVM, and runs on the calling thread.
+    boolean isDirect();
+
+    /// As [#callAndWait]. A stream has a timeout of its own.
+    ///
+    /// @return no bytes if the node has not passed the request on, because the heap is gone or the session may not use it
+    byte[] callEngine(String provider, byte[] request, boolean isUpdate, Duration timeout);
+}

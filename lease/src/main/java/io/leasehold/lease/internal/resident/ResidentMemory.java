@@ -1,0 +1,71 @@
+package io.leasehold.lease.internal.resident;
+
+import io.leasehold.lease.HeapKind;
+
+/// The memory of one heap, as its [Resident] sees it while it serves a request.
+///
+/// Any writer can forge a pointer, so each method throws [Declined] unless its whole range lies in the root or in one chunk of the heap.
+/// The node reuses nothing that the engine can have reached, and grants no conflicting lease, until the request ends or calls [#reserve]
+/// or [#pause]. After those two the engine must hold no pointer and no unlinked block.
+public interface ResidentMemory {
+    /// The name of the heap.
+    String name();
+
+    long root();
+
+    long rootBytes();
+
+    /// The node's clock.
+    long nanos();
+
+    /// Reads an aligned word. No later read takes effect before it, and the same holds for the other reads.
+    long word(long address);
+
+    void read(long address, long[] into, int at, int count);
+
+    void read(long address, byte[] into, int at, int length);
+
+    /// Writes a word that no client changes by atomics, after all earlier writes.
+    void setWord(long address, long word);
+
+    /// Writes a block that nothing refers to yet.
+    void write(long address, long[] from, int count);
+
+    /// Writes a block that nothing refers to yet.
+    void write(long address, byte[] from, int length);
+
+    /// Returns whether the word was `expected`, and is now `desired`. Clients' atomics and this one are atomic with respect to each other.
+    boolean compareAndSet(long address, long expected, long desired);
+
+    void add(long address, long addend);
+
+    /// How many atomics the engine may make between two pauses. On a card each takes a round trip through the device.
+    int atomicsMax();
+
+    /// Whether a client holds a lease that conflicts with an exclusive one on this part of the root or of an INDEX chunk.
+    boolean isLocked(long address, long lengthBytes);
+
+    /// Whether [#allocate] would succeed.
+    boolean has(HeapKind kind, int lengthBytes);
+
+    /// Makes sure that the next [#allocate] succeeds, and waits for the control thread if it must.
+    ///
+    /// @throws Declined if the node has no memory at hand, or the caller is no longer admitted
+    void reserve(HeapKind kind, int lengthBytes);
+
+    /// Returns the address of a block whose content is undefined.
+    ///
+    /// @throws Declined unless the engine [has][#has] the memory
+    long allocate(HeapKind kind, int lengthBytes);
+
+    /// Gives back a block that nothing refers to any more. It does not throw.
+    void retire(long address, int lengthBytes);
+
+    /// Lets the control thread in, if that waits.
+    ///
+    /// @throws Declined if the caller is no longer admitted
+    void pause();
+
+    /// Notes that a failure may have left a block allocated, so that the heap needs a sweep.
+    void noteLeak();
+}

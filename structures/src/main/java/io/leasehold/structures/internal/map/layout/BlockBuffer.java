@@ -1,0 +1,131 @@
+package io.leasehold.structures.internal.map.layout;
+
+import static io.leasehold.structures.internal.map.layout.KeyValueBlock.HEADER_BYTES;
+
+import io.leasehold.lease.internal.resident.ResidentMemory;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.util.Arrays;
+import java.util.zip.CRC32C;
+
+/// One [KeyValueBlock] on the Java heap, for the resident engine. A client may change a block in the node's memory at any time, so the
+/// engine checks and uses only such a copy. It is reused from block to block, and allocates only to grow. Not thread-safe.
+public final class BlockBuffer {
+    private final CRC32C check = new CRC32C();
+    private byte[] bytes = {};
+    private ByteBuffer fields = ByteBuffer.wrap(bytes);
+    private int length;
+
+    public static long readHash(ResidentMemory memory, long block) {
+        return memory.word(block + KeyValueBlock.HASH_OFFSET);
+    }
+
+    public static long readExpiry(ResidentMemory memory, long block) {
+        return memory.word(block + KeyValueBlock.EXPIRY_OFFSET);
+    }
+
+    private void resize(int newLength) {
+        length = newLength;
+        if (bytes.length < length) {
+            bytes = new byte[Integer.highestOneBit(length) * 2];
+            fields = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
+        }
+    }
+
+    /// Copies the first bytes of a block, at least its header.
+    public void read(ResidentMemory memory, long block, int lengthBytes) {
+        resize(Math.max(HEADER_BYTES, lengthBytes));
+        memory.read(block, bytes, 0, length);
+    }
+
+    public void write(ResidentMemory memory, long block) {
+        memory.write(block, bytes, length);
+    }
+
+    /// Begins a block with a key and a value from `source`; [#seal] must follow.
+    public void fill(byte[] source, int keyAt, int keyBytes, int valueAt, int valueBytes) {
+        resize(KeyValueBlock.bytes(keyBytes, valueBytes));
+        fields.putInt(KeyValueBlock.KEY_LENGTH_OFFSET, keyBytes).putInt(KeyValueBlock.VALUE_LENGTH_OFFSET, valueBytes);
+        System.arraycopy(source, keyAt, bytes, HEADER_BYTES, keyBytes);
+        System.arraycopy(source, valueAt, bytes, HEADER_BYTES + keyBytes, valueBytes);
+    }
+
+    /// Completes the header.
+    ///
+    /// @param firstWord see [#firstWord(short, short)]
+    public void seal(long firstWord, long hash, long expiry) {
+        fields.putLong(0, firstWord).putLong(KeyValueBlock.HASH_OFFSET, hash).putLong(KeyValueBlock.EXPIRY_OFFSET, expiry);
+        fields.putInt(KeyValueBlock.VALUE_CHECK_OFFSET, valueCheck()).putInt(KeyValueBlock.KEY_CHECK_OFFSET, keyCheck());
+    }
+
+    /// The word with the format and the codecs, which all blocks of a map begin with.
+    public static long firstWord(short keyCodec, short valueCodec) {
+        return KeyValueBlock.FORMAT | Short.toUnsignedLong(keyCodec) << (Byte.SIZE * KeyValueBlock.KEY_CODEC_OFFSET)
+                | Short.toUnsignedLong(valueCodec) << (Byte.SIZE * KeyValueBlock.VALUE_CODEC_OFFSET);
+    }
+
+    public long firstWord() {
+        return fields.getLong(0);
+    }
+
+    public long hash() {
+        return fields.getLong(KeyValueBlock.HASH_OFFSET);
+    }
+
+    public long expiry() {
+        return fields.getLong(KeyValueBlock.EXPIRY_OFFSET);
+    }
+
+    public int keyBytes() {
+        return fields.getInt(KeyValueBlock.KEY_LENGTH_OFFSET);
+    }
+
+    public int valueBytes() {
+        return fields.getInt(KeyValueBlock.VALUE_LENGTH_OFFSET);
+    }
+
+    /// The length of the whole block, if it [has possible lengths][#hasLengths()].
+    public int blockBytes() {
+        return KeyValueBlock.bytes(keyBytes(), valueBytes());
+    }
+
+    public boolean hasLengths() {
+        return keyBytes() >= 0 && keyBytes() <= KeyValueBlock.KEY_BYTES_MAX && valueBytes() >= 0
+                && valueBytes() <= KeyValueBlock.ROW_BYTES_MAX;
+    }
+
+    /// Whether header and key were read, and are as they were sealed.
+    public boolean isKeyIntact() {
+        return hasLengths() && HEADER_BYTES + keyBytes() <= length && fields.getInt(KeyValueBlock.KEY_CHECK_OFFSET) == keyCheck();
+    }
+
+    /// The same for the value of a block whose key is intact.
+    public boolean isValueIntact() {
+        return blockBytes() <= length && fields.getInt(KeyValueBlock.VALUE_CHECK_OFFSET) == valueCheck();
+    }
+
+    public boolean hasKey(byte[] key, int at, int keyBytes) {
+        return Arrays.equals(bytes, HEADER_BYTES, HEADER_BYTES + keyBytes(), key, at, at + keyBytes);
+    }
+
+    public boolean hasValue(byte[] value, int at, int valueBytes) {
+        return Arrays.equals(bytes, HEADER_BYTES + keyBytes(), blockBytes(), value, at, at + valueBytes);
+    }
+
+    public void putValue(ByteBuffer into) {
+        into.put(bytes, HEADER_BYTES + keyBytes(), valueBytes());
+    }
+
+    private int keyCheck() {
+        check.reset();
+        check.update(bytes, 0, KeyValueBlock.KEY_CHECK_OFFSET);
+        check.update(bytes, HEADER_BYTES, keyBytes());
+        return (int) check.getValue();
+    }
+
+    private int valueCheck() {
+        check.reset();
+        check.update(bytes, HEADER_BYTES + keyBytes(), valueBytes());
+        return (int) check.getValue();
+    }
+}

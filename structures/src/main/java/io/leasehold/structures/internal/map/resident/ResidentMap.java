@@ -1,0 +1,304 @@
+package io.leasehold.structures.internal.map.resident;
+
+import com.dynatrace.hash4j.hashing.Hasher64;
+import com.dynatrace.hash4j.hashing.Hashing;
+import io.leasehold.lease.HeapKind;
+import io.leasehold.lease.internal.resident.Declined;
+import io.leasehold.lease.internal.resident.ResidentMemory;
+import io.leasehold.structures.internal.map.layout.BlockBuffer;
+import io.leasehold.structures.internal.map.layout.BucketPair;
+import io.leasehold.structures.internal.map.layout.HashBits;
+import io.leasehold.structures.internal.map.layout.HeaderWord;
+import io.leasehold.structures.internal.map.layout.KeyValueBlock;
+import io.leasehold.structures.internal.map.layout.MapRoot;
+import io.leasehold.structures.internal.map.layout.SlotWord;
+import io.leasehold.structures.internal.map.layout.SubtableShape;
+import io.leasehold.structures.internal.map.resize.Resizer;
+import io.leasehold.structures.internal.map.state.SizeCounters;
+import io.leasehold.structures.internal.memory.Memory;
+import java.lang.foreign.MemorySegment;
+import java.util.function.LongPredicate;
+import org.jspecify.annotations.Nullable;
+
+/// The steps of an operation on one key, in the node's memory. They allocate nothing on the Java heap. Not thread-safe.
+///
+/// The caller sets a [key][#key], [looks it up][#find], and then tries one change. A change that returns false has lost a race with a
+/// one-sided client, and the caller looks again. Whatever would mean waiting for such a client is [Declined] instead.
+public final class ResidentMap {
+    /// A longer value goes one-sidedly, since the node would have to buffer it.
+    private static final int READ_BYTES_MAX = 32 << 10;
+    private static final int NONE = -1;
+    private static final int RACED = -2;
+
+    private final ResidentMemory memory;
+    private final MapRoot root;
+    private final long firstWord;
+    private final Hasher64 hasher;
+    private final ResidentDirectory directory;
+    private final BucketPair pair;
+    private final BlockBuffer found = new BlockBuffer();
+    private final BlockBuffer made = new BlockBuffer();
+    /// It holds four subtables, which a map that is only read does not need.
+    private @Nullable ResidentResizer resizer;
+    private int removals;
+
+    private byte[] source = {};
+    private int keyAt;
+    private int keyBytes;
+    private long hash;
+    private long subtable;
+    /// The index of the key's slot in the pair, and the word that it holds.
+    private int index;
+    private long word;
+
+    /// What [#expire] has seen of a subtable.
+    public record Expired(int depth, int entries, int removed) {
+    }
+
+    /// Opens the map in `memory`.
+    ///
+    /// @throws IllegalArgumentException if there is none with these codecs
+    public ResidentMap(ResidentMemory memory, String keyCodec, String valueCodec) {
+        this.memory = memory;
+        // A creator writes the first word last.
+        if (memory.rootBytes() < MapRoot.bytes(0) || memory.word(memory.root()) == 0) {
+            throw new IllegalArgumentException("there is no map here");
+        }
+        byte[] header = new byte[MapRoot.HEADER_BYTES];
+        memory.read(memory.root(), header, 0, header.length);
+        root = MapRoot.decode(memory.root(), MemorySegment.ofArray(header), keyCodec, valueCodec);
+        firstWord = BlockBuffer.firstWord(KeyValueBlock.codecId(keyCodec), KeyValueBlock.codecId(valueCodec));
+        hasher = Hashing.xxh3_64(root.seed());
+        directory = new ResidentDirectory(memory, root);
+        pair = new BucketPair(root.shape());
+    }
+
+    /// Begins with another key, which stays in `bytes` until the operation ends.
+    public void key(byte[] bytes, int at, int length) {
+        source = bytes;
+        keyAt = at;
+        keyBytes = length;
+        hash = hasher.hashBytesToLong(bytes, at, length);
+        pair.locate(hash);
+    }
+
+    /// Sets the value that [#tryStore] writes, which lies in the key's array.
+    public void value(int at, int length, long expiry) {
+        made.fill(source, keyAt, keyBytes, at, length);
+        made.seal(firstWord, hash, expiry);
+    }
+
+    /// Has the memory for the value at hand. It comes before [#find], because it may wait.
+    public void reserve() {
+        memory.reserve(HeapKind.DATA, made.blockBytes());
+    }
+
+    /// Returns the block of the key's entry, which may have expired, or `null`.
+    public @Nullable BlockBuffer find(boolean readsValue) {
+        subtable = MapRoot.entrySubtable(directory.entry(hash));
+        for (int hops = 0; !readPair(); hops++) {
+            if (hops == HashBits.DEPTH_MAX || pair.state(hash) != BucketPair.State.MOVED) {
+                throw new Declined("the directory leads to no subtable of the key");
+            }
+            subtable = HeaderWord.next(pair.movedHeader(), hash, root.shape().bytes());
+        }
+        index = search(NONE, readsValue);
+        word = index == NONE ? 0 : pair.word(index);
+        return index == NONE ? null : found;
+    }
+
+    private boolean readPair() {
+        pair.read(memory, subtable);
+        return pair.state(hash) == BucketPair.State.LIVE;
+    }
+
+    /// Returns the index of the key's entry. With a `claim` of its own, it also removes the claims of rivals.
+    private int search(int claim, boolean readsValue) {
+        int fingerprint = HashBits.fingerprint(hash);
+        for (int i = 0; i < BucketPair.WORDS; i++) {
+            long slot = pair.word(i);
+            if (SlotWord.fingerprint(slot) != fingerprint || SubtableShape.isHeader(i) || SlotWord.isEmpty(slot) || i == claim) {
+                continue;
+            }
+            if (!SlotWord.isTentative(slot)) {
+                if (readIfOfKey(slot, readsValue)) {
+                    return i;
+                }
+            } else if (claim != NONE && !SlotWord.isFrozen(slot) && readIfOfKey(slot, false)
+                    && !memory.compareAndSet(pair.address(i), slot, SlotWord.empty(slot))) {
+                return RACED;
+            }
+        }
+        return NONE;
+    }
+
+    private boolean readIfOfKey(long slot, boolean readsValue) {
+        int units = SlotWord.units(slot);
+        int keyEnd = KeyValueBlock.bytes(keyBytes, 0);
+        int bytes = units == SlotWord.LARGE ? keyEnd : readsValue ? units * Memory.GRANULE : Math.min(keyEnd, units * Memory.GRANULE);
+        found.read(memory, SlotWord.address(slot), bytes);
+        if (found.hash() != hash || found.keyBytes() != keyBytes) {
+            return false;
+        }
+        if (units == SlotWord.LARGE && readsValue) {
+            if (!found.hasLengths() || found.blockBytes() > READ_BYTES_MAX) {
+                throw new Declined("the value is too long for a call");
+            }
+            found.read(memory, SlotWord.address(slot), found.blockBytes());
+        }
+        if (!found.isKeyIntact() || found.firstWord() != firstWord || SlotWord.unitsOf(found.blockBytes()) != units
+                || (readsValue && !found.isValueIntact())) {
+            throw new Declined("a block is damaged");
+        }
+        return found.hasKey(source, keyAt, keyBytes);
+    }
+
+    /// Stores the value, in place of the entry that was found or as a new one.
+    public boolean tryStore() {
+        if (index == NONE) {
+            return tryInsert();
+        }
+        requireThawed(word);
+        long block = writeBlock();
+        long replaced = word;
+        long fresh = SlotWord.replace(word, HashBits.fingerprint(hash), SlotWord.unitsOf(made.blockBytes()), block / Memory.GRANULE);
+        if (!memory.compareAndSet(pair.address(index), replaced, fresh)) {
+            memory.retire(block, made.blockBytes());
+            return false;
+        }
+        word = fresh;
+        memory.retire(SlotWord.address(replaced), found.blockBytes());
+        return true;
+    }
+
+    private static void requireThawed(long slot) {
+        if (SlotWord.isFrozen(slot)) {
+            throw new Declined("a client is replacing the subtable");
+        }
+    }
+
+    private long writeBlock() {
+        long block = memory.allocate(HeapKind.DATA, made.blockBytes());
+        made.write(memory, block);
+        return block;
+    }
+
+    /// Claims a slot, looks for rivals, and commits.
+    private boolean tryInsert() {
+        int empty = pair.chooseEmpty(hash);
+        if (empty == BucketPair.FULL) {
+            resizer().split(hash);
+            return false;
+        }
+        requireThawed(pair.word(empty));
+        long slot = pair.address(empty);
+        long block = writeBlock();
+        long claim = SlotWord.claim(pair.word(empty), HashBits.fingerprint(hash), SlotWord.unitsOf(made.blockBytes()),
+                block / Memory.GRANULE);
+        if (!memory.compareAndSet(slot, pair.word(empty), claim)) {
+            memory.retire(block, made.blockBytes());
+            return false;
+        }
+        if (!isUnrivalled(empty) || !memory.compareAndSet(slot, claim, SlotWord.commit(claim))) {
+            // If this fails too, a rival has removed the claim or a splitter has frozen it.
+            memory.compareAndSet(slot, claim, SlotWord.empty(claim));
+            memory.retire(block, made.blockBytes());
+            return false;
+        }
+        index = empty;
+        word = SlotWord.commit(claim);
+        count(HashBits.fingerprint(hash), 1);
+        return true;
+    }
+
+    private boolean isUnrivalled(int claim) {
+        try {
+            return readPair() && search(claim, false) == NONE;
+        } catch (Declined _) {
+            return false;
+        }
+    }
+
+    /// Removes the entry that was found.
+    public boolean tryRemove() {
+        requireThawed(word);
+        if (!remove(pair.address(index), word)) {
+            return false;
+        }
+        word = 0;
+        return true;
+    }
+
+    private boolean remove(long slot, long entry) {
+        if (!memory.compareAndSet(slot, entry, SlotWord.empty(entry))) {
+            return false;
+        }
+        memory.retire(SlotWord.address(entry), found.blockBytes());
+        count(SlotWord.fingerprint(entry), -1);
+        removals++;
+        return true;
+    }
+
+    private void count(int fingerprint, int change) {
+        memory.add(root.counterAddress(SizeCounters.counter(fingerprint)), change);
+    }
+
+    /// The word of the key's slot after the operation; 0 if a client could not rely on it.
+    public long word() {
+        return SlotWord.isFrozen(word) ? 0 : word;
+    }
+
+    /// The address of that slot with its bucket, if there is a [#word()].
+    public long slot() {
+        return pair.withBucket(subtable, pair.address(index));
+    }
+
+    /// Removes the entries of one subtable that have expired.
+    public Expired expire(long suffix, LongPredicate isPast) {
+        hash = suffix;
+        ResidentSubtable table = resizer().read(suffix);
+        int entries = 0;
+        int removed = 0;
+        try {
+            for (int i = 0; i < table.words.length && 2 * removed < memory.atomicsMax(); i++) {
+                long entry = table.words[i];
+                entries += table.isEntry(i) ? 1 : 0;
+                if (table.isEntry(i) && !SlotWord.isFrozen(entry) && hasExpired(entry, isPast) && remove(table.addressOf(i), entry)) {
+                    removed++;
+                }
+            }
+        } catch (Declined _) {
+            // The entries behind a damaged one stay, as they do when a client meets it.
+        }
+        return new Expired(table.depth, entries, removed);
+    }
+
+    private boolean hasExpired(long entry, LongPredicate isPast) {
+        if (!isPast.test(BlockBuffer.readExpiry(memory, SlotWord.address(entry)))) {
+            return false;
+        }
+        found.read(memory, SlotWord.address(entry), KeyValueBlock.HEADER_BYTES);
+        return found.firstWord() == firstWord && found.hasLengths() && SlotWord.unitsOf(found.blockBytes()) == SlotWord.units(entry)
+                && HashBits.fingerprint(found.hash()) == SlotWord.fingerprint(entry);
+    }
+
+    /// Looks for subtables to merge around the last key, as often as a client would for the removals so far. It does not throw, since
+    /// those have taken effect.
+    public void mergeNowAndThen() {
+        if (removals >= Resizer.removalsPerLook(root.shape())) {
+            removals = 0;
+            try {
+                resizer().mergeAround(hash);
+            } catch (Declined _) {
+                // A later removal looks again.
+            }
+        }
+    }
+
+    private ResidentResizer resizer() {
+        if (resizer == null) {
+            resizer = new ResidentResizer(memory, directory, root.shape());
+        }
+        return resizer;
+    }
+}

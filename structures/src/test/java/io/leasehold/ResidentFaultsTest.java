@@ -1,0 +1,50 @@
+package io.leasehold;
+
+import static io.leasehold.testkit.simulation.PlantedFault.Change.SKIPPED;
+import static io.leasehold.testkit.simulation.PlantedFault.Change.SKIPPED_AS_TRUE;
+
+import io.leasehold.structures.ForgedPointersTest;
+import io.leasehold.structures.ResidentEngineTest;
+import io.leasehold.testkit.simulation.FaultyPackage;
+import io.leasehold.testkit.simulation.PlantedFault;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/// The tests of the resident engine's protection fail without the checks that they are about.
+@Timeout(300)
+final class ResidentFaultsTest {
+    private static final String NODE = "io.leasehold.lease.internal.node.";
+
+    private static void assertDetects(PlantedFault fault, Class<?> test, String method, String expected) {
+        FaultyPackage.assertDetects(ResidentFaultsTest.class, List.of(fault), test, method, expected);
+    }
+
+    @Test
+    void anUncheckedPointerIsNoticed() {
+        assertDetects(PlantedFault.in(NODE + "memory.ChunkTable.find", "covers", SKIPPED_AS_TRUE), ForgedPointersTest.class,
+                "p15_aCallStaysInItsHeap", "not to contain.*secret");
+    }
+
+    @Test
+    @Tag("long")
+    void anIgnoredPolicyIsNoticed() {
+        assertDetects(PlantedFault.in(NODE + "call.Tenants.review", "mayCallUpdates", SKIPPED_AS_TRUE), ResidentEngineTest.class,
+                "theEngineFollowsAChangedPolicy", "a write without the right");
+    }
+
+    @Test
+    @Tag("long")
+    void aCallAfterItsSessionIsNoticed() {
+        assertDetects(PlantedFault.in(NODE + "call.Tenants.end", "forEach", SKIPPED), ResidentEngineTest.class,
+                "theEngineDoesNothingAfterTheSession", "Expecting empty");
+    }
+
+    @Test
+    @Tag("long")
+    void aBlockThatIsReusedUnderALeaseIsNoticed() {
+        assertDetects(PlantedFault.in(NODE + "memory.ResidentBlocks.source", "isLeased", SKIPPED), ResidentEngineTest.class,
+                "aBlockIsReusedAtOnceOnlyWithoutALease", "under a lease");
+    }
+}
