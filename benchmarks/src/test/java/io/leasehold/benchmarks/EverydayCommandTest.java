@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class EverydayCommandTest {
     private static String run(String... more) throws Exception {
         return BenchProcess.run(ObjectArrays.concat(new String[] {"everyday", "--keys", "200", "--first-puts", "20", "--turns", "1",
-            "--warm-up-turns", "0", "--turn-millis", "20"}, more, String.class));
+            "--warm-up-turns", "0", "--turn-millis", "20", "--cold-seconds", "1"}, more, String.class));
     }
 
     @Test
@@ -28,7 +28,8 @@ final class EverydayCommandTest {
     void eachRowIsMeasuredThroughTheRelay() throws Exception {
         String output = run("--round-trip-micros", "200");
 
-        assertThat(output).containsPattern("connect and first put, TCP: [1-9]");
+        assertThat(output).containsPattern("connect and first put, TCP: [1-9]").containsPattern("\\nTCP +[0-9][0-9,]*\\n")
+                .contains("geometric mean of the rows, TCP: ");
         for (EverydayRow row : EverydayRow.values()) {
             assertThat(output).containsPattern(Pattern.quote(row.label()) + " +TCP +[1-9]");
         }
@@ -63,6 +64,17 @@ final class EverydayCommandTest {
         assertThat(report.targets("row", "TCP", 1.5)).extracting(Bar::verdict).containsExactly(Bar.Verdict.HOLDS, Bar.Verdict.FALLS_SHORT);
         assertThat(report.targets("row", "TCP", 1.6).getFirst().verdict()).isEqualTo(Bar.Verdict.FALLS_SHORT);
         assertThat(report.targets("alone", "TCP", 1)).extracting(Bar::verdict).containsOnly(Bar.Verdict.NOT_MEASURED);
+    }
+
+    @Test
+    void theMeanIsGeometric() {
+        EverydayReport report = new EverydayReport();
+        for (double speed : new double[] {50, 800}) {
+            report.add("row " + speed, EverydayReport.BASELINE, new EverydayReport.Turn(100, 10, 1, 1));
+            report.add("row " + speed, "TCP", new EverydayReport.Turn(speed, 10, 1, 1));
+        }
+
+        assertThat(report.meanTarget("TCP", 2.5)).extracting(Bar::figure, Bar::verdict).containsExactly("2.00", Bar.Verdict.FALLS_SHORT);
     }
 
     @Test

@@ -39,7 +39,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// A hash map in the memory of a node, or of those of a cluster, shared by all processes that open it by its name, and reached with
-/// one-sided operations, or over TCP also by calls: see [AccessPath].
+/// one-sided operations, or by calls: see [AccessPath].
 ///
 /// It is a [ConcurrentMap] with the guarantees of [java.util.concurrent.ConcurrentHashMap]: operations on one key are
 /// linearizable, across processes; iterators are weakly consistent, and return each entry that is present throughout exactly

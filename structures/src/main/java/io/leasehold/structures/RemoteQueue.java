@@ -50,7 +50,7 @@ import org.jspecify.annotations.Nullable;
 ///     String job = jobs.poll(1, TimeUnit.SECONDS);
 /// }
 /// ```
-/// Clients work with one-sided verbs, or over TCP also by calls: see [AccessPath]. Elements go through a [Codec] and
+/// Clients work with one-sided verbs, or by calls: see [AccessPath]. Elements go through a [Codec] and
 /// are immutable copies. The queue outlives its sessions, until it is destroyed.
 ///
 /// *Order and atomicity.* `offer`, `put`, `poll`, `take`, `peek` and `remainingCapacity() > 0` as far as `offer` tells are

@@ -12,6 +12,7 @@ import io.leasehold.benchmarks.subject.Peer;
 import io.leasehold.benchmarks.subject.RedisServer;
 import io.leasehold.benchmarks.subject.TlsFiles;
 import io.leasehold.benchmarks.worker.ConnectAndPut;
+import io.leasehold.benchmarks.worker.RunColdStart;
 import io.leasehold.benchmarks.worker.RunEveryday;
 import io.leasehold.benchmarks.worker.Unconnected;
 import io.leasehold.benchmarks.worker.Worker;
@@ -40,6 +41,8 @@ import picocli.CommandLine.Option;
         description = "default options, blocking calls, many threads and no pinning, beside Redis through a Jedis pool")
 public final class EverydayCommand implements Callable<Integer> {
     private static final String TCP = "TCP";
+    private static final double TCP_MEAN_MIN = 1.2;
+    private static final double SHARED_MEMORY_MEAN_MIN = 2.5;
     private static final int CLIENT_MEBIBYTES = 1024;
     private static final int NODE_MEBIBYTES_MIN = 256;
     private static final int ENTRY_OVERHEAD_BYTES = 128;
@@ -73,6 +76,9 @@ public final class EverydayCommand implements Callable<Integer> {
     @Option(names = "--turn-millis", paramLabel = "N", description = "the length of a turn")
     private int turnMillis = 1000;
 
+    @Option(names = "--cold-seconds", paramLabel = "N", description = "how long new JVMs run first, shown second by second; 0 for not at all")
+    private int coldSeconds = 8;
+
     @Option(names = "--plot", paramLabel = "FILE", description = "write the ratios to this PNG file")
     private @Nullable Path plot;
 
@@ -91,12 +97,15 @@ public final class EverydayCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         if (IntStream.of(keys, firstPuts, turns, turnMillis).anyMatch(number -> number < 1) || valueBytes < Integer.BYTES
-                || roundTripMicros < 0 || warmUpTurns < 0 || links.contains(Link.LOCAL)) {
+                || roundTripMicros < 0 || warmUpTurns < 0 || coldSeconds < 0 || links.contains(Link.LOCAL)) {
             System.err.println("leasehold bench: counts must be at least 1, a value 4 bytes, and links SHARED_MEMORY or TCP");
             return CommandLine.ExitCode.USAGE;
         }
         System.out.printf(Locale.ROOT, "leasehold bench everyday%n%s; provider soft; %,d keys, values of %,d B, added round trip %d µs%n",
                 RunOptions.describeMachine(), keys, valueBytes, roundTripMicros);
+        if (coldSeconds > 0) {
+            showColdStart();
+        }
         EverydayReport report = new EverydayReport();
         List<Bar> targets = new ArrayList<>();
         try (Resources resources = new Resources()) {
@@ -121,12 +130,31 @@ public final class EverydayCommand implements Callable<Integer> {
             }
             if (comparesTls) {
                 targets.add(printed(report.overallTlsTarget(TCP)));
+            } else {
+                subjects.stream().filter(subject -> subject.link != null).forEach(subject -> targets.add(mean(report, subject)));
             }
             if (plot != null && subjects.getFirst().link == null) {
                 report.plot(plot);
             }
         }
         return RunOptions.judge(targets, checks, System.out);
+    }
+
+    /// These processes serve nothing else, so the first row still finds new ones.
+    private void showColdStart() throws IOException {
+        System.out.println("operations in each second of a new server and a new client; " + EverydayRow.THREADS.threads() + " threads");
+        try (Resources resources = new Resources()) {
+            for (Subject subject : start(resources, null)) {
+                System.out.println(EverydayReport.secondsLine(subject.name(),
+                        subject.client.perform(new RunColdStart(subject.server, keys, valueBytes, coldSeconds))));
+            }
+        }
+    }
+
+    private static Bar mean(EverydayReport report, Subject subject) {
+        Bar target = report.meanTarget(subject.name(), subject.link == Link.TCP ? TCP_MEAN_MIN : SHARED_MEMORY_MEAN_MIN);
+        System.out.println("geometric mean of the rows, " + subject.name() + ": " + target.figure() + " times Redis");
+        return target;
     }
 
     private static Bar printed(Bar tlsTarget) {

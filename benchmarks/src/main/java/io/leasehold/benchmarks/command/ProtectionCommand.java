@@ -150,7 +150,7 @@ public final class ProtectionCommand implements Callable<Integer> {
     /// slower.
     private void addMaps(RunOptions.Setup setup, NodeServer node, String subject, Protection protection, List<Trial> trials)
             throws Exception {
-        LeaseholdConnector connector = node.connector(link, protection, workloads.cacheEntries());
+        LeaseholdConnector connector = node.connector(link, protection, workloads.cacheEntries()).oneSided();
         try (Worker loader = Worker.start("loader", setup.clients(), LOADER_MEGABYTES, connector.loader())) {
             new MapTrials(subject, List.of(loader)).load(workloads.values(), workloads.entries(), setup);
         }

@@ -76,7 +76,7 @@ public final class ScalingCommand implements Callable<Integer> {
         long accessed = RunAccesses.megabytes(all, valueBytes);
         NodeServer node = setup.resources().add(NodeServer.start(setup.servers(), NodeMemory.megabytes(List.of(valueBytes), all, 1, 1,
                 NodeMemory.cacheMegabytes(List.of(valueBytes), all) + 2 * accessed)));
-        Connector none = node.connector(link, Protection.STRUCTURE, 0);
+        Connector none = node.connector(link, Protection.STRUCTURE, 0).oneSided();
         Worker client = setup.worker("accesses-of-clients", accessed, none);
         Worker server = setup.worker("accesses-of-nodes", setup.servers(), accessed, none);
         setup.out().println(node.settings() + ", link " + link + "; only reads, uniform; where clients become more, each has "
@@ -87,7 +87,7 @@ public final class ScalingCommand implements Callable<Integer> {
             // for all sizes a get would take one round trip more, on average, where there are more entries.
             Workload workload = new Workload(Mix.C, Distribution.UNIFORM, valueBytes, size);
             Worker knowing = setup.worker("entries-" + size, NodeMemory.cacheMegabytes(List.of(valueBytes), size),
-                    node.connector(link, Protection.STRUCTURE, (int) Math.min(Integer.MAX_VALUE, size)));
+                    node.connector(link, Protection.STRUCTURE, (int) Math.min(Integer.MAX_VALUE, size)).oneSided());
             setup.load(knowing, ALL_PLACES, workload);
             setup.progress().say("reading all of them once");
             knowing.perform(new ReadMap(workload));
@@ -97,7 +97,7 @@ public final class ScalingCommand implements Callable<Integer> {
             addSize(NO_PLACES, setup.worker("unknown-entries-" + size, none), workload, trials);
             addAccesses(NO_PLACES, List.of(new Share(server, RunAccesses.Part.BUCKETS)), workload, trials);
             if (size == smallest()) {
-                addCrowds(setup, node.connector(link, Protection.STRUCTURE, CROWD_PLACES), workload, trials);
+                addCrowds(setup, node.connector(link, Protection.STRUCTURE, CROWD_PLACES).oneSided(), workload, trials);
             }
         }
         return trials;

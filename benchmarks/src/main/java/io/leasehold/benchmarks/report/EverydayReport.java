@@ -12,6 +12,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.ToDoubleFunction;
+import java.util.stream.Collectors;
+import java.util.stream.LongStream;
 import org.knowm.xchart.BitmapEncoder;
 import org.knowm.xchart.CategoryChart;
 import org.knowm.xchart.CategoryChartBuilder;
@@ -83,6 +85,18 @@ public final class EverydayReport {
                 target(workload + ", " + subject + ": p99 at most twice that of Redis", p99, p99 <= P99_RATIO_MAX));
     }
 
+    /// The target for the geometric mean of a subject's throughput in all workloads, as a multiple of Redis's.
+    public Bar meanTarget(String subject, double least) {
+        double mean = geometricMean(turns.rowKeySet(), subject, BASELINE);
+        return target("geometric mean, " + subject + ": at least " + least + " times Redis", mean, mean >= least);
+    }
+
+    /// A line with a subject's operations in each second.
+    public static String secondsLine(String subject, long[] counts) {
+        return String.format(Locale.ROOT, "%-14s", subject)
+                + LongStream.of(counts).mapToObj(count -> String.format(Locale.ROOT, " %,10d", count)).collect(Collectors.joining());
+    }
+
     /// The target for the share of its throughput that a subject keeps with TLS.
     public Bar tlsTarget(String workload, String subject) {
         return tlsTarget(workload, List.of(workload), subject);
@@ -101,8 +115,12 @@ public final class EverydayReport {
     }
 
     private double keptWithTls(Collection<String> workloads, String subject) {
-        return Math.exp(workloads.stream().mapToDouble(workload -> Math.log(ratio(workload, subject + WITH_TLS, subject, Turn::perSecond)))
-                .average().orElse(Double.NaN));
+        return geometricMean(workloads, subject + WITH_TLS, subject);
+    }
+
+    private double geometricMean(Collection<String> workloads, String subject, String baseline) {
+        return Math.exp(workloads.stream().mapToDouble(workload -> Math.log(ratio(workload, subject, baseline, Turn::perSecond))).average()
+                .orElse(Double.NaN));
     }
 
     /// A target whose `ratio` is NaN was not measured.

@@ -5,7 +5,9 @@ import io.leasehold.benchmarks.workload.MapStore;
 import io.leasehold.benchmarks.workload.QueueStore;
 import io.leasehold.benchmarks.workload.Requests;
 import io.leasehold.lease.Session;
+import io.leasehold.structures.AccessPath;
 import io.leasehold.structures.Codec;
+import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.MapBatch;
 import io.leasehold.structures.MapOptions;
 import io.leasehold.structures.Protection;
@@ -28,11 +30,13 @@ public final class SessionClient implements Client {
     private final String maps;
     private final Protection protection;
     private final int cacheEntries;
+    private final AccessPath path;
     private final Deque<Runnable> open = new ArrayDeque<>();
 
     /// @param maps what the names of its maps end with on the node
     /// @param cacheEntries places that each map remembers
-    SessionClient(Session session, String maps, Protection protection, int cacheEntries) {
+    SessionClient(Session session, String maps, Protection protection, int cacheEntries, AccessPath path) {
+        this.path = path;
         this.session = session;
         this.maps = maps;
         this.protection = protection;
@@ -49,14 +53,16 @@ public final class SessionClient implements Client {
         // No janitor: nothing has a time to live.
         MapOptions options = MapOptions.defaults().withProtection(protection).withLocationCacheEntries(cacheEntries)
                 .withJanitorPause(Duration.ZERO);
-        RemoteHashMap<byte[], byte[]> map = RemoteHashMap.open(session, name + maps, Codec.BYTES, Codec.BYTES, options);
+        RemoteHashMap<byte[], byte[]> map = Leasehold.on(session).map(name + maps, Codec.BYTES, Codec.BYTES).options(options).path(path)
+                .open();
         open.push(map::close);
         return new RemoteMapStore(map, new PerThread<>(map::batch));
     }
 
     @Override
     public synchronized QueueStore queue(String name) {
-        RemoteQueue<byte[]> queue = RemoteQueue.open(session, name, Codec.BYTES, QueueOptions.unbounded().withProtection(protection));
+        RemoteQueue<byte[]> queue = Leasehold.on(session).queue(name, Codec.BYTES).options(QueueOptions.unbounded().withProtection(protection))
+                .path(path).open();
         open.push(queue::close);
         return new RemoteQueueStore(queue);
     }

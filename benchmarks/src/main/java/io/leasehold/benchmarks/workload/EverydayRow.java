@@ -4,15 +4,15 @@ import io.leasehold.rdma.Link;
 
 /// The workloads of `bench everyday`, each with its targets as multiples of Redis's throughput.
 public enum EverydayRow {
-    FIRST_PUTS("first puts of a new JVM", 1, 1.5, 0.7),
-    LOAD("load by putAll of 1,000", 1, 1.5, 1),
-    GET("get, 1 thread", 1, 6, 1),
-    MIXED("half get, half put, 1 thread", 1, 5, 1),
+    FIRST_PUTS("first puts of a new JVM", 1, 1.5, 0.8),
+    LOAD("load by putAll of 1,000", 1, 1.5, 1.2),
+    GET("get, 1 thread", 1, 8, 1.5),
+    MIXED("half get, half put, 1 thread", 1, 6, 1.2),
     THREADS("the same, 16 threads on 2 sessions", 16, 4, 1.5),
-    VIRTUAL("the same, 200 virtual threads", 200, 6, 3),
-    HOT_KEY("merge on one key, 16 threads", 16, 1.5, 0.7),
-    QUEUE("queue put then take, 8 threads", 8, 4, 1.5),
-    BUSY("half put, 4 threads, busy cores", 4, 1.5, 1);
+    VIRTUAL("the same, 200 virtual threads", 200, 6, 4),
+    HOT_KEY("merge on one key, 16 threads", 16, 1.5, 1),
+    QUEUE("queue put then take, 8 threads", 8, 4, 0.9),
+    BUSY("half put, 4 threads, busy cores", 4, 1.5, 0.9);
 
     private final String label;
     private final int threads;

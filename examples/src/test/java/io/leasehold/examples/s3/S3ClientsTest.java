@@ -115,7 +115,10 @@ final class S3ClientsTest {
         aws.run("s3", "cp", "s3://misc/a+b c", "s3://misc/by aws");
         s3cmd.run("cp", "s3://misc/by aws", "s3://misc/by+s3cmd");
         rclone.run("moveto", "store:misc/by+s3cmd", "store:misc/by&rclone");
-        assertThat(aws.run("s3api", "head-object", "--bucket", "misc", "--key", "by aws")).contains("\"colour\": \"dark  red\"", "-3\\\"");
+        // Version 1 of the AWS CLI may not pass the metadata on when it copies in parts.
+        String described = aws.run("--version").contains("aws-cli/1.") ? "a+b c" : "by aws";
+        assertThat(aws.run("s3api", "head-object", "--bucket", "misc", "--key", described)).contains("\"colour\": \"dark  red\"");
+        assertThat(aws.run("s3api", "head-object", "--bucket", "misc", "--key", "by aws")).contains("-3\\\"");
         assertThat(s3cmd.run("info", "s3://misc/by&rclone")).contains("File size: " + Files.size(file));
         try (InputStream in = URI.create(aws.run("s3", "presign", "s3://misc/by&rclone").strip()).toURL().openConnection(Proxy.NO_PROXY)
                 .getInputStream()) {
