@@ -26,7 +26,8 @@ final class Rows {
     private static final int OVERHEAD_BYTES = 96;
     /// The rows of one entry are written early when they take so much of the Java heap.
     private static final long TOUCHED_BYTES_MAX = 8 << 20;
-    private static final int LOAD_ROWS = 1024;
+    /// Prefetched rows have at most 32 KiB, so this many stay within that limit.
+    static final int PREFETCHED_ROWS = 255;
     private static final byte[] ABSENT = {};
 
     private final Tables tables;
@@ -89,6 +90,18 @@ final class Rows {
 
     byte @Nullable [] get(byte[] key) {
         return touch(key).row;
+    }
+
+    /// Reads the rows of up to [#PREFETCHED_ROWS] keys together, as far as that is quicker than one by one.
+    void prefetch(List<byte[]> keys) {
+        if (touchedBytes > TOUCHED_BYTES_MAX) {
+            flush();
+        }
+        tables.run(() -> table.prefetch(keys, (key, stored) -> {
+            if (touched.putIfAbsent(new Key(key), new Touched(stored)) == null) {
+                touchedBytes += bytesOf(key, stored);
+            }
+        }));
     }
 
     private Touched touch(byte[] key) {
@@ -176,18 +189,23 @@ final class Rows {
 
     /// Reads the records of an image, and shows each key to `index` once.
     void load(Supplier<byte[]> records, BiConsumer<byte[], byte[]> index) {
-        for (byte[] record = records.get(); record.length > 0; record = records.get()) {
-            List<byte[]> pair = Decoder.read(record, in -> List.of(in.bytes(), in.bytes()));
-            if (get(pair.getFirst()) == null) {
-                set(pair.getFirst(), pair.getLast());
-                touchedBytes += record.length;
-                index.accept(pair.getFirst(), pair.getLast());
+        List<byte[]> keys = new ArrayList<>();
+        List<byte[]> rows = new ArrayList<>();
+        for (boolean hasMore = true; hasMore; keys.clear(), rows.clear()) {
+            for (long bytes = 0; hasMore && keys.size() < PREFETCHED_ROWS && bytes < TOUCHED_BYTES_MAX;) {
+                byte[] record = records.get();
+                hasMore = record.length > 0 && Decoder.read(record, in -> keys.add(in.bytes()) && rows.add(in.bytes()));
+                bytes += record.length;
             }
-            if (touched.size() >= LOAD_ROWS) {
-                flush();
+            prefetch(keys);
+            for (int i = 0; i < keys.size(); i++) {
+                if (get(keys.get(i)) == null) {
+                    set(keys.get(i), rows.get(i));
+                    index.accept(keys.get(i), rows.get(i));
+                }
             }
+            flush();
         }
-        flush();
     }
 
     void destroy() {

@@ -15,8 +15,10 @@ import io.leasehold.structures.internal.map.layout.MapRoot;
 import io.leasehold.structures.internal.map.state.MapCodecs;
 import io.leasehold.structures.internal.map.state.MapContext;
 import io.leasehold.structures.internal.memory.leased.LeaseTerms;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalInt;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /// The map of bytes in which one node keeps its copy of a replicated structure. The node's applier writes it, and clients read it.
@@ -67,7 +69,23 @@ public final class ReplicaTable implements AutoCloseable {
 
     /// Stores each row under its key, or removes the key if the row is `null`. The keys must differ.
     public void setAll(List<byte[]> keys, List<byte @Nullable []> rows) {
-        runAll(keys, rows.stream().map(row -> row == null ? Change.delete(MapCodecs.ROWS) : Change.set(MapCodecs.ROWS, row, 0)).toList());
+        List<Change<byte[]>> changes = new ArrayList<>(rows.size());
+        rows.forEach(row -> changes.add(row == null ? Change.delete(MapCodecs.ROWS) : Change.set(MapCodecs.ROWS, row, 0)));
+        if (!keys.isEmpty() && !handle.call(false, map -> map.driver().call(keys, changes, 0, keys.size()))) {
+            runAll(keys, changes);
+        }
+    }
+
+    /// Shows `found` the row, or `null`, of as many keys as the resident engine reads by itself. Those rows are short.
+    public void prefetch(List<byte[]> keys, BiConsumer<byte[], byte @Nullable []> found) {
+        List<Change<byte[]>> gets = new ArrayList<>(keys.size());
+        keys.forEach(_ -> gets.add(Change.get(MapCodecs.ROWS)));
+        boolean _ = handle.call(false, map -> map.driver().call(keys, gets, 0, keys.size()));
+        for (int i = 0; i < keys.size(); i++) {
+            if (gets.get(i).isDone()) {
+                found.accept(keys.get(i), gets.get(i).previous());
+            }
+        }
     }
 
     private void runAll(List<byte[]> keys, List<Change<byte[]>> changes) {
