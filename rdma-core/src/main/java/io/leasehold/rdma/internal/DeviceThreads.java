@@ -11,7 +11,12 @@ public final class DeviceThreads {
 
     /// Runs `task` on a new virtual thread.
     public void startVirtual(String name, Runnable task) {
-        start(Thread.ofVirtual().name(name).unstarted(counted(task)));
+        start(newVirtual(name, task));
+    }
+
+    /// A virtual thread that runs `task`, not yet started.
+    public Thread newVirtual(String name, Runnable task) {
+        return Thread.ofVirtual().name(name).unstarted(counted(task));
     }
 
     /// A platform thread that runs `task`, not yet started.

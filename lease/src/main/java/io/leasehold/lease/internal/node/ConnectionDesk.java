@@ -111,7 +111,7 @@ final class ConnectionDesk {
             return;
         }
         try {
-            request.accept(connection.queuePair(), calls.features());
+            fabric.accept(request, connection.queuePair(), calls.features());
         } catch (RdmaException e) {
             LOG.log(Level.DEBUG, "a client gave up while its control queue pair was connected", e);
             loop.tell(() -> drop(connection));
@@ -137,7 +137,7 @@ final class ConnectionDesk {
         }
         boolean connected = false;
         try {
-            request.accept(path.queuePair(), NOTHING);
+            fabric.accept(request, path.queuePair(), NOTHING);
             connected = true;
         } catch (RdmaException e) {
             LOG.log(Level.DEBUG, "a client gave up while a data queue pair was connected", e);

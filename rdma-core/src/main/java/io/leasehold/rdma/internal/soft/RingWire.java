@@ -106,7 +106,7 @@ final class RingWire implements RemoteWire {
         output = new RingOutput(file);
         requester = new FrameRequester(own, output);
         responder = new FrameResponder(own, output);
-        life = new WireLifeCycle(this, own, requester, peer, LOG);
+        life = new WireLifeCycle(this, own, requester, peer, LOG, false);
     }
 
     @Override

@@ -26,8 +26,10 @@ import io.leasehold.rdma.internal.stream.ByteStream;
 import io.leasehold.rdma.internal.stream.SoftwareDevice;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
+import java.nio.channels.ClosedChannelException;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -88,6 +90,8 @@ final class SoftDevice implements RdmaDevice, SoftwareDevice {
     private final ReentrantLock making = new ReentrantLock();
     /// An object was removed; of use to [#close()] alone.
     private final Condition removed = making.newCondition();
+    private final List<WireLoop> loops = new ArrayList<>();
+    private int nextLoop;
     private volatile boolean closed;
 
     private SoftDevice(DeviceOptions options, Tls tls) {
@@ -490,6 +494,29 @@ final class SoftDevice implements RdmaDevice, SoftwareDevice {
         return new TcpDialler(this, remote).stream(privateData, timeout);
     }
 
+    @Override
+    public void shareThread(QueuePair queuePair) {
+        ownQueuePair(queuePair).queues().sharesThread = true;
+    }
+
+    /// The loop for another connection. There is one for each core at most.
+    WireLoop nextLoop() throws IOException {
+        making.lock();
+        try {
+            if (closed) {
+                throw new ClosedChannelException();
+            }
+            if (nextLoop == loops.size()) {
+                loops.add(new WireLoop("leasehold-nic-" + attributes.name() + "-loop-" + nextLoop));
+            }
+            WireLoop loop = loops.get(nextLoop);
+            nextLoop = (nextLoop + 1) % Runtime.getRuntime().availableProcessors();
+            return loop;
+        } finally {
+            making.unlock();
+        }
+    }
+
     /// Streams count downwards, so that they leave the decisions about queue pairs as they are.
     Mischief newStreamMischief() {
         return new Mischief(hostility(), madeStreams.decrementAndGet(), Mischief.OF_REQUESTS);
@@ -622,6 +649,9 @@ final class SoftDevice implements RdmaDevice, SoftwareDevice {
         long deadline = NicClock.deadline(CLOSING_PATIENCE);
         try {
             closePortIfIdle();
+            for (WireLoop loop : loops) {
+                loop.close(deadline);
+            }
             if (!awaitRemovals(deadline) | !timer.join(deadline - NicClock.nanos()) | !threads.stop(deadline)) {
                 LOG.log(System.Logger.Level.WARNING, "{0}: not all ended in time: {1}", attributes.name(), resources());
             }

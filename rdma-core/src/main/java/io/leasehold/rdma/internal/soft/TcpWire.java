@@ -17,7 +17,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
-/// The link over one TCP connection, with a thread that reads it.
+/// The link over one TCP connection, with a thread that reads it: its own, or that of a [WireLoop].
 ///
 /// **Who reads.** To be woken takes longer than an answer on the same host takes to come. So the thread looks and yields for a
 /// bounded time, longer where that has proved worth it, before it waits in a selector. A caller that polls its completion queue
@@ -55,8 +55,10 @@ final class TcpWire implements RemoteWire {
 
     private final WorkQueues own;
     private final SocketChannel channel;
-    private final Selector selector;
-    private final SelectionKey key;
+    /// `null` if the wire has a thread of its own.
+    private final WireLoop.@Nullable Seat seat;
+    /// A wire in a loop has one only while it lingers.
+    private volatile @Nullable SelectionKey key;
     private final TcpOutput output = new TcpOutput();
     private final HeldOutput held = new HeldOutput();
     private final FrameRequester requester;
@@ -90,7 +92,6 @@ final class TcpWire implements RemoteWire {
     private volatile boolean asleep;
     private volatile boolean napping;
     private volatile boolean distrusts;
-    private int interest = SelectionKey.OP_READ;
     private int seenLooks;
     private long napNanos = NAP_MIN_NANOS;
     private boolean hasNapped;
@@ -117,14 +118,26 @@ final class TcpWire implements RemoteWire {
         responder = new FrameResponder(own, output);
         output.putOpening(opening);
         channel.configureBlocking(false);
-        selector = Selector.open();
-        try {
-            key = TlsChannel.plainOf(channel).register(selector, SelectionKey.OP_READ);
-        } catch (IOException e) {
-            selector.close();
-            throw e;
+        seat = own.sharesThread ? own.device().nextLoop().seat(this, TlsChannel.plainOf(channel)) : null;
+        if (seat == null) {
+            key();
         }
-        life = new WireLifeCycle(this, own, requester, peer, LOG);
+        life = new WireLifeCycle(this, own, requester, peer, LOG, seat != null);
+    }
+
+    private SelectionKey key() throws IOException {
+        SelectionKey known = key;
+        if (known == null) {
+            Selector selector = Selector.open();
+            try {
+                known = TlsChannel.plainOf(channel).register(selector, SelectionKey.OP_READ);
+            } catch (IOException e) {
+                selector.close();
+                throw e;
+            }
+            key = known;
+        }
+        return known;
     }
 
     @Override
@@ -134,7 +147,7 @@ final class TcpWire implements RemoteWire {
 
     @Override
     public boolean isServedHere() {
-        return Thread.currentThread() == life.thread();
+        return Thread.currentThread() == life.thread() || (seat != null && seat.isServedHere());
     }
 
     @Override
@@ -191,10 +204,13 @@ final class TcpWire implements RemoteWire {
 
     @Override
     public void wake() {
-        if (napping) {
+        SelectionKey watched = key;
+        if (seat != null) {
+            seat.wake();
+        } else if (napping) {
             LockSupport.unpark(life.thread());
-        } else {
-            selector.wakeup();
+        } else if (watched != null) {
+            watched.selector().wakeup();
         }
     }
 
@@ -304,6 +320,10 @@ final class TcpWire implements RemoteWire {
         busyNanos = nowNanos;
         distrustNanos = nowNanos;
         try {
+            if (seat != null) {
+                seat.serve();
+                return;
+            }
             // The opening must not wait for the first frame of a peer that waits for it.
             handle(false);
             while (!life.hasEnded()) {
@@ -349,11 +369,68 @@ final class TcpWire implements RemoteWire {
         } else if (!comes && !held.hasRequests()) {
             rest();
         }
-        if (nowNanos - checkedNanos > tickNanos / 2 || requester.isNotReady()) {
+        checkClockIfDue();
+    }
+
+    private void checkClockIfDue() throws IOException {
+        if (isDue(nowNanos)) {
             checkedNanos = nowNanos;
             checkClock();
         }
     }
+
+    /// Whether a timeout may have passed.
+    boolean isDue(long atNanos) {
+        return atNanos - checkedNanos > tickNanos / 2 || requester.isNotReady();
+    }
+
+    // ---- a loop, in place of the thread
+
+    boolean hasEnded() {
+        return life.hasEnded();
+    }
+
+    /// As [#turn()], without resting. Returns whether something has come.
+    boolean sharedTurn(boolean isFirst, boolean isSelected) throws IOException {
+        asleep = false;
+        life.rethrow();
+        if (isFirst) {
+            handle(false);
+        }
+        if (held.hasRequests()) {
+            flushHeld();
+        }
+        // Silence must not be judged while the peer's bytes wait unread.
+        boolean reads = isSelected || writesWanted || TlsChannel.hasBufferedInput(channel) || NicClock.nanos() - heardNanos > silenceNanos;
+        boolean comes = reads && handle(true);
+        nowNanos = NicClock.nanos();
+        if (heard) {
+            heard = false;
+            heardNanos = nowNanos;
+        }
+        if (life.isNotificationDue() || life.hasEffects()) {
+            life.runDeferred();
+        }
+        checkClockIfDue();
+        return comes;
+    }
+
+    /// Returns whether the wire needs no turn until it is selected or woken.
+    ///
+    /// @param mayHold whether an acknowledgement may go on waiting for a reply
+    boolean tryRest(SelectionKey watched, boolean mayHold) {
+        if (!held.isEmpty()) {
+            if (mayHold) {
+                return false;
+            }
+            flushHeld();
+        }
+        showInterest(watched, writesWanted);
+        asleep = true;
+        return life.isIdle() && held.isEmpty() && !TlsChannel.hasBufferedInput(channel);
+    }
+
+    // ---- the thread again
 
     /// Rests as long as there is reason to: by yielding, napping or waiting in the selector.
     private void rest() throws IOException {
@@ -392,22 +469,18 @@ final class TcpWire implements RemoteWire {
         if (!held.isEmpty()) {
             flushHeld();
         }
-        showInterest(writesWanted);
+        showInterest(key(), writesWanted);
         asleep = true;
         if (life.isIdle() && held.isEmpty() && !TlsChannel.hasBufferedInput(channel)) {
-            selector.select(selected -> { }, tickMillis());
+            key().selector().select(selected -> { }, tickMillis());
         }
         asleep = false;
         nowNanos = NicClock.nanos();
         busyNanos = nowNanos;
     }
 
-    private void showInterest(boolean writing) {
-        int wanted = writing ? SelectionKey.OP_READ | SelectionKey.OP_WRITE : SelectionKey.OP_READ;
-        if (wanted != interest) {
-            key.interestOps(wanted);
-            interest = wanted;
-        }
+    private static void showInterest(SelectionKey watched, boolean writing) {
+        watched.interestOps(writing ? SelectionKey.OP_READ | SelectionKey.OP_WRITE : SelectionKey.OP_READ);
     }
 
     private long tickMillis() {
@@ -581,8 +654,8 @@ final class TcpWire implements RemoteWire {
                 if (TlsChannel.plainOf(channel).read(sink) < 0) {
                     return;
                 }
-                showInterest(!shut);
-                selector.select(selected -> { }, Math.max(1, (deadline - NicClock.nanos()) / 1_000_000));
+                showInterest(key(), !shut);
+                key().selector().select(selected -> { }, Math.max(1, (deadline - NicClock.nanos()) / 1_000_000));
             }
         } catch (IOException | RuntimeException e) {
             // The peer closed its end first, or broke: there is nobody to linger for.
@@ -605,8 +678,11 @@ final class TcpWire implements RemoteWire {
 
     @Override
     public void release() {
+        SelectionKey watched = key;
         try (channel) {
-            selector.close();
+            if (watched != null) {
+                watched.selector().close();
+            }
         } catch (IOException e) {
             LOG.log(System.Logger.Level.DEBUG, "{0}: closing: {1}", life.thread().getName(), e);
         }

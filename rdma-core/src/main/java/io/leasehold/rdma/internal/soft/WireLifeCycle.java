@@ -61,7 +61,10 @@ final class WireLifeCycle {
     private long checkedNanos;
 
     /// Calls nothing of `wire`, which may still be under construction.
-    WireLifeCycle(RemoteWire wire, WorkQueues own, FrameRequester requester, QueuePairAddress peer, System.Logger log) {
+    ///
+    /// @param isInLoop whether a [WireLoop] serves the wire, so that its thread only waits for the end
+    WireLifeCycle(RemoteWire wire, WorkQueues own, FrameRequester requester, QueuePairAddress peer, System.Logger log,
+            boolean isInLoop) {
         this.wire = wire;
         this.own = own;
         this.requester = requester;
@@ -70,7 +73,8 @@ final class WireLifeCycle {
         long responseNanos = NicClock.nanosOf(own.options().responseTimeout());
         responseIsOverdue = () -> requester.isLate(checkedNanos, responseNanos);
         receiveIsOverdue = () -> requester.lacksReceive() && checkedNanos - requester.notReadyNanos() >= own.receiverNotReadyNanos();
-        thread = own.device().threads().newPlatform("leasehold-nic-" + own.device().attributes().name() + '-' + own.number(), this::run);
+        String name = "leasehold-nic-" + own.device().attributes().name() + '-' + own.number();
+        thread = isInLoop ? own.device().threads().newVirtual(name, this::run) : own.device().threads().newPlatform(name, this::run);
     }
 
     // ---- starting and ending

@@ -25,6 +25,9 @@ public final class WorkQueues {
     /// How long closing waits for the thread of a link.
     private static final long END_NANOS = 2_000_000_000L;
 
+    /// Whether a [WireLoop] is to serve its TCP connection.
+    volatile boolean sharesThread;
+
     private final SoftDevice device;
     private final SoftProtectionDomain domain;
     private final int number;

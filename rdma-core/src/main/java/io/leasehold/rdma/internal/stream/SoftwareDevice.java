@@ -1,6 +1,7 @@
 package io.leasehold.rdma.internal.stream;
 
 import io.leasehold.rdma.EndpointAddress;
+import io.leasehold.rdma.QueuePair;
 import java.time.Duration;
 
 /// A device that the processor emulates. Its atomics are atomic with respect to the processor's, and it connects streams.
@@ -9,4 +10,8 @@ public interface SoftwareDevice {
     ///
     /// @throws io.leasehold.rdma.RdmaException as connecting a queue pair does
     ByteStream connectStream(EndpointAddress remote, byte[] privateData, Duration timeout);
+
+    /// Has an event loop serve a queue pair's TCP connection, instead of a thread of its own. It must not be connected yet, and the handlers
+    /// of its completion queues must not block.
+    void shareThread(QueuePair queuePair);
 }

@@ -6,6 +6,7 @@ import io.leasehold.lease.internal.node.memory.Atomics;
 import io.leasehold.lease.internal.protocol.DeviceRequirements;
 import io.leasehold.rdma.CompletionQueue;
 import io.leasehold.rdma.ConnectionHandler;
+import io.leasehold.rdma.ConnectionRequest;
 import io.leasehold.rdma.DeviceAttributes;
 import io.leasehold.rdma.Listener;
 import io.leasehold.rdma.MemoryWindowType;
@@ -157,6 +158,14 @@ public final class NodeFabric implements AutoCloseable {
     /// Whether the processor emulates the device.
     public boolean isSoftware() {
         return device instanceof SoftwareDevice;
+    }
+
+    /// Accepts a control or data queue pair. Their completions only wake the control thread, so many can share a thread of the device.
+    public void accept(ConnectionRequest request, QueuePair queuePair, byte[] privateData) {
+        if (device instanceof SoftwareDevice software) {
+            software.shareThread(queuePair);
+        }
+        request.accept(queuePair, privateData);
     }
 
     /// The atomics for threads other than the control thread, which makes them on the first call.
