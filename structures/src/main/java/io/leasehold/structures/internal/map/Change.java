@@ -177,6 +177,11 @@ public final class Change<V> implements Intent<V> {
         return kind.present != Action.KEEP;
     }
 
+    /// Whether it tests the value, which takes the caller's codec.
+    boolean isConditional() {
+        return expected != null;
+    }
+
     /// An encoding with which an entry is sure to be changed, if the kind [compares][Kind#compares()] and one is known.
     @Nullable MemorySegment expectedBytes() {
         return kind.compares() && expected instanceof Expected known ? known.bytes() : null;

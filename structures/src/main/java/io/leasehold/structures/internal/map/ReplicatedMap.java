@@ -64,7 +64,7 @@ public final class ReplicatedMap<K, V> implements MapStore<K, V> {
             if (isBlind() && intent instanceof Change<V> change) {
                 Edit.Condition condition = change.isEager() ? Edit.Condition.ALWAYS
                         : change.changesPresent() ? Edit.Condition.PRESENT : Edit.Condition.ABSENT;
-                edit = edit(condition, Edit.NOTHING, change.hasValue(), change.readsValue());
+                edit = edit(condition, Edit.NOTHING, change.kind().hasValue(), change.readsValue());
             }
         }
 
