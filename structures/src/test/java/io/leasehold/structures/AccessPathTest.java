@@ -135,7 +135,8 @@ final class AccessPathTest {
 
     @Test
     void aConditionalCallChangesAnEqualValueWithOtherBytes() {
-        Codec<Integer> padded = Codec.of("padded", (value, out) -> out.putInt(value).putLong(paddings.incrementAndGet()), in -> in.getInt());
+        Codec<Integer> padded = Codec.of("padded", (value, out) -> out.putInt(value).putLong(paddings.incrementAndGet()),
+                in -> in.getInt());
         try (var map = client(Deployment.WRITER).map("map", Codec.INT, padded).path(AccessPath.CALLS).open()) {
             map.put(1, 1);
             assertThat(map.replace(1, 2, 3)).isFalse();

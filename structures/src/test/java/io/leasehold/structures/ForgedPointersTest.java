@@ -108,7 +108,8 @@ public final class ForgedPointersTest {
 
         private void fill(String value) {
             if (isMap) {
-                try (var map = RemoteHashMap.open(session, "target", Codec.INT, Codec.UTF_8, MapWorld.OPTIONS.withProtection(Protection.NONE))) {
+                MapOptions options = MapWorld.OPTIONS.withProtection(Protection.NONE);
+                try (var map = RemoteHashMap.open(session, "target", Codec.INT, Codec.UTF_8, options)) {
                     IntStream.range(0, KEYS).forEach(key -> map.put(key, value));
                 }
             } else {
@@ -175,8 +176,9 @@ public final class ForgedPointersTest {
 
         /// One of the eight kinds without an expected value, on a key that may be there.
         private byte[] mapOperation() {
-            return Bytes.concat(new byte[9], new byte[] {1, (byte) random.nextInt(8)}, new byte[Long.BYTES], Ints.toByteArray(Integer.BYTES),
-                    StructureCalls.encode(Codec.INT, random.nextInt(2 * KEYS)), Ints.toByteArray(1), new byte[1]);
+            return Bytes.concat(new byte[9], new byte[] {1, (byte) random.nextInt(8)}, new byte[Long.BYTES],
+                    Ints.toByteArray(Integer.BYTES), StructureCalls.encode(Codec.INT, random.nextInt(2 * KEYS)),
+                    Ints.toByteArray(1), new byte[1]);
         }
 
         private byte[] queueOperation() {

@@ -211,7 +211,9 @@ class RemoteHashMapTimeToLiveTest {
         MapOptions options = MapOptions.defaults().withJanitorPause(Duration.ZERO);
         try (MapWorld large = new MapWorld(options, 64 << 20)) {
             int count = 20_000;
-            large.open().putAll(entries(count), LIFE);
+            int expiring = count / 25;
+            large.open().putAll(entries(count));
+            large.open().putAll(entries(expiring), LIFE);
             assertThat(large.subtables()).hasSizeGreaterThan(10);
             large.node.schedule.step(LIFE.toNanos());
             SimulatedMemory memory = large.client();
@@ -222,17 +224,30 @@ class RemoteHashMapTimeToLiveTest {
             Janitor janitor = new Janitor(MapEngine.of(context));
             long removed = 0;
             int rounds = 0;
-            for (; removed < count; rounds++) {
+            for (; removed < expiring; rounds++) {
                 reads[0] = 0;
                 long now = janitor.round();
                 assertThat(now).as("round %d", rounds).isBetween(0L, (long) Janitor.SLOTS_PER_ROUND);
                 assertThat(reads[0]).as("READs of round %d", rounds).isLessThan(Janitor.SLOTS_PER_ROUND * 2);
-                assertThat(rounds).as("rounds for %d of %d", removed, count).isLessThan(50);
+                assertThat(rounds).as("rounds for %d of %d", removed, expiring).isLessThan(50);
                 removed += now;
                 large.node.schedule.step(PAUSE.toNanos());
             }
             assertThat(rounds).isGreaterThan(2);
-            assertThat(large.open().mappingCount()).isZero();
+            assertThat(large.open().mappingCount()).isEqualTo(count - expiring);
+        }
+    }
+
+    @Test
+    void aRoundGoesOnWhileManyEntriesHaveExpired() {
+        MapOptions options = MapOptions.defaults().withJanitorPause(Duration.ZERO);
+        try (MapWorld large = new MapWorld(options, 64 << 20)) {
+            large.open().putAll(entries(20_000), LIFE);
+            large.node.schedule.step(LIFE.toNanos());
+            Janitor janitor = new Janitor(MapEngine.of(MapContext.open("world", large.client(), options.withJanitorPause(PAUSE),
+                    Codec.UTF_8, Codec.UTF_8)));
+
+            assertThat(janitor.round()).isGreaterThan(Janitor.SLOTS_PER_ROUND);
         }
     }
 

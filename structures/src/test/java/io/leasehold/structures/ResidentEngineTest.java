@@ -109,8 +109,8 @@ public final class ResidentEngineTest {
     }
 
     private static List<Thread> loops() {
-        return Thread.getAllStackTraces().keySet().stream().filter(thread -> thread.getName().startsWith("leasehold-node-" + NODE + "-calls"))
-                .toList();
+        return Thread.getAllStackTraces().keySet().stream()
+                .filter(thread -> thread.getName().startsWith("leasehold-node-" + NODE + "-calls")).toList();
     }
 
     @Test

@@ -76,7 +76,7 @@ public final class EverydayCommand implements Callable<Integer> {
     @Option(names = "--turn-millis", paramLabel = "N", description = "the length of a turn")
     private int turnMillis = 1000;
 
-    @Option(names = "--cold-seconds", paramLabel = "N", description = "how long new JVMs run first, shown second by second; 0 for not at all")
+    @Option(names = "--cold-seconds", paramLabel = "N", description = "how long new JVMs run first, shown second by second; 0 skips it")
     private int coldSeconds = 8;
 
     @Option(names = "--plot", paramLabel = "FILE", description = "write the ratios to this PNG file")

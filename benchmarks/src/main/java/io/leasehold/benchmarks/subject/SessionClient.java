@@ -61,8 +61,8 @@ public final class SessionClient implements Client {
 
     @Override
     public synchronized QueueStore queue(String name) {
-        RemoteQueue<byte[]> queue = Leasehold.on(session).queue(name, Codec.BYTES).options(QueueOptions.unbounded().withProtection(protection))
-                .path(path).open();
+        RemoteQueue<byte[]> queue = Leasehold.on(session).queue(name, Codec.BYTES)
+                .options(QueueOptions.unbounded().withProtection(protection)).path(path).open();
         open.push(queue::close);
         return new RemoteQueueStore(queue);
     }

@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -36,9 +37,11 @@ final class Nodes implements AutoCloseable {
     }
 
     private static final Pattern STARTED = Pattern.compile("leasehold node \\d+ at (\\S+), .*");
+    private static final int STOP_SECONDS = 15;
 
     private final IntFunction<List<?>> options;
     private final Map<Integer, Child> processes = new TreeMap<>();
+    private final Map<Integer, Version> versions = new TreeMap<>();
     private final Map<Integer, EndpointAddress> addresses = new TreeMap<>();
 
     private Nodes(IntFunction<List<?>> options) {
@@ -78,6 +81,7 @@ final class Nodes implements AutoCloseable {
         List<Object> arguments = new ArrayList<>(options.apply(node));
         arguments.addAll(List.of("--memory", "192m", "--node", node, "--until-stdin-closes"));
         Jvm jvm = Jvm.of("io.leasehold.lease.NodeMain").classPath(version.classPath()).arguments(arguments);
+        versions.put(node, version);
         processes.put(node, Child.start(jvm, Map.of()));
     }
 
@@ -92,10 +96,14 @@ final class Nodes implements AutoCloseable {
         return List.copyOf(addresses.values());
     }
 
-    /// Sends SIGTERM, and waits until the node has ended.
+    /// Sends SIGTERM, and waits until the node has ended. A released node can hang while it stops, so it is killed after a while,
+    /// as a service manager would do.
     void stop(int node) {
         ProcessHandle process = processes.get(node).handle();
         process.destroy();
+        if (versions.get(node) != Version.CURRENT) {
+            process.onExit().completeOnTimeout(process, STOP_SECONDS, TimeUnit.SECONDS).join().destroyForcibly();
+        }
         process.onExit().join();
     }
 

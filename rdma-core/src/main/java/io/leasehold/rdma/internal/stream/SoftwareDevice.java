@@ -11,7 +11,7 @@ public interface SoftwareDevice {
     /// @throws io.leasehold.rdma.RdmaException as connecting a queue pair does
     ByteStream connectStream(EndpointAddress remote, byte[] privateData, Duration timeout);
 
-    /// Has an event loop serve a queue pair's TCP connection, instead of a thread of its own. It must not be connected yet, and the handlers
-    /// of its completion queues must not block.
+    /// Has an event loop serve a queue pair's TCP connection, instead of a thread of its own. It must not be connected yet, and the
+    /// handlers of its completion queues must not block.
     void shareThread(QueuePair queuePair);
 }

@@ -64,7 +64,7 @@ final class MapCalls<K, V> {
         return link.isReady(writes, operations);
     }
 
-    /// Runs some, all or none of the changes from `from` to before `to`, after [#isReady]. Those that have their result are done afterwards.
+    /// Runs some, all or none of the changes from `from` to before `to`, after [#isReady]. Those with a result are done afterwards.
     void run(List<K> keys, List<Change<V>> changes, int from, int to) {
         int[] plan = new int[PLAN_INTS * Math.min(to - from, link.hasEngine() ? OPERATIONS_MAX : MapDriver.BATCH_KEYS)];
         for (int next = from; next < to;) {

@@ -28,7 +28,8 @@ final class ServedClient implements Resident.Client {
     @Override
     public void serve(ByteBuffer request, boolean mayWrite, GrowingBuffer response) {
         int length = request.remaining();
-        byte type = length >= 2 && length <= StructureCalls.REQUEST_BYTES_MAX && request.get() == StructureCalls.VERSION ? request.get() : 0;
+        boolean isWellFormed = length >= 2 && length <= StructureCalls.REQUEST_BYTES_MAX && request.get() == StructureCalls.VERSION;
+        byte type = isWellFormed ? request.get() : 0;
         if (type == StructureCalls.OPEN) {
             open(request, response);
             return;

@@ -47,8 +47,8 @@ import org.jspecify.annotations.Nullable;
 /// merged one stays where it is until both siblings have been forwarded and flipped.
 ///
 /// *When*: a subtable is split when both buckets of a key are full, at a load of about 0.9. Two siblings are merged when they
-/// hold at most [SubtableShape#MERGE_LOAD_EIGHTHS] eighths of what one can. So a merged subtable has to more than double before it is split,
-/// and halves of one that was just split have to lose more than half of their entries before they are merged: whatever one does,
+/// hold at most [SubtableShape#MERGE_LOAD_EIGHTHS] eighths of what one can. So a merged subtable has to more than double before it is
+/// split, and halves of one that was just split have to lose more than half of their entries before they are merged: whatever one does,
 /// half a subtable of insertions or removals pays for undoing it. The directory does not become less deep, and the map never
 /// less than one subtable, with which it began.
 ///

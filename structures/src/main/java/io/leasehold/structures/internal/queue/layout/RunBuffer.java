@@ -50,8 +50,9 @@ public final class RunBuffer {
             fields.putInt(RunBlocks.ENDS_AT + i * Integer.BYTES, encoded);
         }
         Arrays.fill(bytes, RunBlocks.ENDS_AT + contentBytes, length, (byte) 0);
-        fields.putShort(RunBlocks.FORMAT_AT, RunBlocks.FORMAT).putShort(RunBlocks.COUNT_AT, (short) count).putInt(RunBlocks.CODEC_AT, codecId)
-                .putInt(RunBlocks.LENGTH_AT, contentBytes).putInt(RunBlocks.CHECKSUM_AT, checksum(contentBytes));
+        fields.putShort(RunBlocks.FORMAT_AT, RunBlocks.FORMAT).putShort(RunBlocks.COUNT_AT, (short) count)
+                .putInt(RunBlocks.CODEC_AT, codecId).putInt(RunBlocks.LENGTH_AT, contentBytes)
+                .putInt(RunBlocks.CHECKSUM_AT, checksum(contentBytes));
         return length;
     }
 
