@@ -39,6 +39,8 @@ final class Recovery {
     /// How long what a recovery leaves behind is left alone: to close the broken pair and to connect another takes the processor for longer
     /// than the operations that have waited, and for these there is a pair.
     private static final long RESPITE_NANOS = 1_000_000;
+    /// So many doorbells between two inspections make a session busy.
+    private static final int BUSY_DOORBELLS = 64;
     private static final System.Logger LOG = System.getLogger(Recovery.class.getName());
 
     private final SessionCore session;
@@ -60,6 +62,9 @@ final class Recovery {
 
     // Touched by the recovering thread alone.
     private int generation;
+    // Touched by the timer alone.
+    private long inspectedDoorbells;
+    private boolean keepsSpares;
 
     /// @param pairs how many data queue pairs there are, the active one included
     Recovery(SessionCore session, Connector connector, ControlChannel control, ChainPath path, SessionState state, int pairs,
@@ -74,7 +79,7 @@ final class Recovery {
         path.onDrained(this::recover);
     }
 
-    /// Connects and activates the first pair. The first [#inspect()] has the spares connected.
+    /// Connects and activates the first pair. [#inspect()] has the spares connected.
     void start(long deadlineNanos) {
         spares.connectFirst(deadlineNanos);
         activate(deadlineNanos);
@@ -207,7 +212,9 @@ final class Recovery {
 
     /// Finds what broke while nobody used it, and what broke and does not tell how its requests ended.
     void inspect() {
-        spares.connectMissing();
+        if (wantsSpares()) {
+            spares.connectMissing();
+        }
         DataPair pair = current;
         if (pair == null) {
             return;
@@ -221,6 +228,15 @@ final class Recovery {
             pair.queuePair.close();
             path.silence(pair);
         }
+    }
+
+    /// Over TCP an idle spare costs the node buffers and pings, so a session has none until it is busy or has had to recover.
+    private boolean wantsSpares() {
+        long doorbells = path.doorbells();
+        DataPair pair = current;
+        keepsSpares |= !connector.isOverTcp() || doorbells - inspectedDoorbells >= BUSY_DOORBELLS || (pair != null && pair.generation > 1);
+        inspectedDoorbells = doorbells;
+        return keepsSpares;
     }
 
     /// Breaks the active pair, so that all that is on the way ends.

@@ -10,6 +10,7 @@ import io.leasehold.lease.internal.client.control.ControlCall;
 import io.leasehold.lease.internal.client.control.ControlChannel;
 import io.leasehold.lease.internal.client.control.Departures;
 import io.leasehold.lease.internal.client.control.HeapNotices;
+import io.leasehold.lease.internal.client.control.HeartbeatPace;
 import io.leasehold.lease.internal.client.control.SessionState;
 import io.leasehold.lease.internal.client.control.SessionState.End;
 import io.leasehold.lease.internal.client.control.SessionTimer;
@@ -156,7 +157,8 @@ final class SessionCore {
         long share = Math.min(Math.min(BEAT_MAX_NANOS, timeoutNanos / BEATS_PER_TERM), welcome.sessionTermNanos() / BEATS_PER_TERM);
         long period = Math.max(BEAT_MIN_NANOS, share);
         // The node counts from now on, and on a busy machine it takes longer than its patience to connect the data queue pairs.
-        ticking.add(SessionTimer.beat(period, this::beat));
+        HeartbeatPace pace = new HeartbeatPace(period, Math.min(timeoutNanos, welcome.sessionTermNanos()) / BEATS_PER_TERM);
+        ticking.add(SessionTimer.beat(period, () -> beat(pace)));
         wordRow = new Lease(this, welcome.wordRowAddress(), (long) welcome.words() * Long.BYTES, Set.of(AccessRight.ATOMIC), 0);
         recovery.start(deadlineNanos);
         for (int i = 0; i < CLOCK_EXCHANGES; i++) {
@@ -185,8 +187,8 @@ final class SessionCore {
         }
     }
 
-    private void beat() {
-        if (state.isOpen()) {
+    private void beat(HeartbeatPace pace) {
+        if (state.isOpen() && pace.isDue(leases.size() > 0 || notices.hasWriters(), path.doorbells())) {
             Beat beat = new Beat(clock.localNanos());
             control.send("beat", offersUpkeep() ? new PollNotices(beat) : beat, deadline(), this::learnClock);
         }

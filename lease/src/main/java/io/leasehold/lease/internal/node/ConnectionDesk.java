@@ -103,7 +103,8 @@ final class ConnectionDesk {
 
     private void connectControl(ConnectionRequest request, ConnectionHello hello) {
         ControlConnection connection = new ControlConnection(serials.incrementAndGet(), hello.session(), request.principal(),
-                request.admission(), touched::add, fabric.controlDomain(), fabric.controlCompletions());
+                request.admission(), touched::add, fabric.controlDomain(), fabric.controlCompletions(),
+                request instanceof StreamRequest);
         String refusal = decide(() -> add(connection));
         if (refusal != null) {
             connection.close();

@@ -28,6 +28,10 @@ public final class HeapNotices {
         return lastWriter.incrementAndGet();
     }
 
+    public boolean hasWriters() {
+        return !writers.isEmpty();
+    }
+
     public void addWriter(long writer, Runnable onRecall) {
         writers.put(writer, onRecall);
     }

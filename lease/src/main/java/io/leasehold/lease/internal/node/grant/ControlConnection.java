@@ -1,12 +1,12 @@
 package io.leasehold.lease.internal.node.grant;
 
+import static io.leasehold.lease.internal.node.grant.ControlBuffers.SENDS;
+
 import io.leasehold.lease.internal.protocol.ControlCodec;
 import io.leasehold.lease.internal.protocol.ControlCodec.Frame;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reply;
 import io.leasehold.lease.internal.protocol.MalformedMessageException;
-import io.leasehold.rdma.AccessFlag;
 import io.leasehold.rdma.CompletionQueue;
-import io.leasehold.rdma.MemoryRegion;
 import io.leasehold.rdma.PostStatus;
 import io.leasehold.rdma.ProtectionDomain;
 import io.leasehold.rdma.QueuePair;
@@ -14,10 +14,8 @@ import io.leasehold.rdma.QueuePairOptions;
 import io.leasehold.rdma.RdmaError;
 import io.leasehold.rdma.RdmaException;
 import io.leasehold.rdma.SendBatch;
-import java.lang.foreign.Arena;
 import java.time.Duration;
 import java.util.ArrayDeque;
-import java.util.EnumSet;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.BooleanSupplier;
@@ -34,9 +32,8 @@ import org.jspecify.annotations.Nullable;
 /// as well, and the last one of a connection that is to go.
 public final class ControlConnection implements AutoCloseable {
     /// Completions that its queue pair can have at one time.
-    public static final int COMPLETIONS_MAX = ControlCodec.RECEIVES + ControlConnection.SENDS;
+    public static final int COMPLETIONS_MAX = ControlCodec.RECEIVES + SENDS;
 
-    private static final int SENDS = 32;
     private static final int STRIDE = SENDS / 2;
     private static final int WAITING_MAX = 4 * ControlCodec.RECEIVES;
     private static final int SLOT_BITS = 8;
@@ -49,13 +46,14 @@ public final class ControlConnection implements AutoCloseable {
     private final Optional<String> principal;
     private final BooleanSupplier admission;
     private final Consumer<ControlConnection> onTouched;
-    private final Arena arena = Arena.ofShared();
-    private final MemoryRegion region;
+    private final ControlBuffers buffers;
     private final QueuePair queuePair;
     private final SendBatch batch;
     // How many answers were sent, and how many of them are out for sure. Answer n is in buffer n mod SENDS.
     private long sent;
     private long out;
+    private int receives;
+    private int receivedSinceFlush;
     private @Nullable Frame last;
     private final ArrayDeque<Frame> waiting = new ArrayDeque<>();
     private @Nullable NodeSession session;
@@ -66,32 +64,30 @@ public final class ControlConnection implements AutoCloseable {
     /// @param serial a number that no other connection of the node has
     /// @param claimed the session that the client has named
     /// @param onTouched told, on the control thread, when there is something to flush or it has failed
+    /// @param startsSmall whether the buffers grow on demand; the first burst of requests may then have to wait for receives
     public ControlConnection(long serial, UUID claimed, Optional<String> principal, BooleanSupplier admission,
-            Consumer<ControlConnection> onTouched, ProtectionDomain domain, CompletionQueue completions) {
+            Consumer<ControlConnection> onTouched, ProtectionDomain domain, CompletionQueue completions, boolean startsSmall) {
         this.principal = principal;
         this.admission = admission;
         this.serial = serial;
         this.claimed = claimed;
         this.onTouched = onTouched;
-        long bytes = (long) (ControlCodec.RECEIVES + SENDS) * ControlCodec.MESSAGE_BYTES;
-        try {
-            region = domain.register(arena.allocate(bytes, ControlCodec.MESSAGE_BYTES), EnumSet.of(AccessFlag.LOCAL_WRITE));
-        } catch (RuntimeException | Error e) {
-            arena.close();
-            throw e;
-        }
+        buffers = new ControlBuffers(domain);
         try {
             queuePair = domain.createQueuePair(QueuePairOptions.of(completions, completions)
                     .withDepth(SENDS, ControlCodec.RECEIVES).withMaxInlineBytes(0)
                     .withTimeouts(RESPONSE_TIMEOUT, RECEIVER_NOT_READY_TIMEOUT));
         } catch (RuntimeException | Error e) {
-            region.close();
-            arena.close();
+            buffers.close();
             throw e;
         }
         try {
             batch = queuePair.newSendBatch();
-            prepare();
+            queuePair.toInit();
+            if (!startsSmall) {
+                buffers.grow();
+            }
+            postNewReceives();
         } catch (RuntimeException | Error e) {
             close();
             throw e;
@@ -108,10 +104,9 @@ public final class ControlConnection implements AutoCloseable {
         return admission;
     }
 
-    private void prepare() {
-        queuePair.toInit();
-        for (int slot = 0; slot < ControlCodec.RECEIVES; slot++) {
-            PostStatus status = repost(slot);
+    private void postNewReceives() {
+        while (receives < buffers.receives()) {
+            PostStatus status = repost(receives++);
             if (status != PostStatus.POSTED) {
                 throw new RdmaException(RdmaError.OUT_OF_RESOURCES, "a receive for messages was not posted: " + status);
             }
@@ -186,16 +181,27 @@ public final class ControlConnection implements AutoCloseable {
     public Frame receive(long id, int lengthBytes) throws MalformedMessageException {
         int slot = (int) id & SLOT_MASK;
         try {
-            return ControlCodec.decode(region.memory().asSlice(offset(slot), lengthBytes));
+            return buffers.decode(slot, lengthBytes);
         } finally {
             if (repost(slot) != PostStatus.POSTED) {
                 fail();
+            } else if (++receivedSinceFlush == ControlBuffers.FIRST_RECEIVES / 2) {
+                grow();
             }
         }
     }
 
+    private void grow() {
+        try {
+            buffers.grow();
+            postNewReceives();
+        } catch (RdmaException | OutOfMemoryError _) {
+            fail();
+        }
+    }
+
     private PostStatus repost(int slot) {
-        return queuePair.postReceive(serial << SLOT_BITS | slot, region, offset(slot), ControlCodec.MESSAGE_BYTES);
+        return buffers.postReceive(queuePair, serial << SLOT_BITS | slot, slot);
     }
 
     /// Sends an answer with the next [#flush].
@@ -216,10 +222,12 @@ public final class ControlConnection implements AutoCloseable {
         if (batch.size() > 0) {
             endLast(false);
         }
-        int slot = ControlCodec.RECEIVES + (int) (sent++ % SENDS);
-        int length = ControlCodec.encode(requestId, reply,
-                region.memory().asSlice(offset(slot), ControlCodec.MESSAGE_BYTES));
-        batch.send(serial << SLOT_BITS | slot, region, offset(slot), length);
+        int index = (int) (sent++ % SENDS);
+        try {
+            buffers.send(batch, serial << SLOT_BITS | (ControlCodec.RECEIVES + index), index, last);
+        } catch (RdmaException | OutOfMemoryError _) {
+            fail();
+        }
     }
 
     /// Decides whether the answer added last completes.
@@ -232,6 +240,7 @@ public final class ControlConnection implements AutoCloseable {
     /// Rings the doorbell for what was sent.
     public void flush() {
         touched = false;
+        receivedSinceFlush = 0;
         if (!failed && batch.size() > 0) {
             endLast(leaving);
             failed = batch.post() != PostStatus.POSTED;
@@ -251,15 +260,10 @@ public final class ControlConnection implements AutoCloseable {
         }
     }
 
-    private static long offset(int slot) {
-        return (long) slot * ControlCodec.MESSAGE_BYTES;
-    }
-
     /// Frees it, on any thread; it has failed, or was never used.
     @Override
     public void close() {
         queuePair.close();
-        region.close();
-        arena.close();
+        buffers.close();
     }
 }

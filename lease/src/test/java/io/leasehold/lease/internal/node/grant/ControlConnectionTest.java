@@ -3,7 +3,11 @@ package io.leasehold.lease.internal.node.grant;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.lease.internal.protocol.ControlCodec;
+import io.leasehold.lease.internal.protocol.ControlCodec.Frame;
+import io.leasehold.lease.internal.protocol.ControlMessage.Beat;
 import io.leasehold.lease.internal.protocol.ControlMessage.Done;
+import io.leasehold.lease.internal.protocol.ControlMessage.Failed;
+import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
 import io.leasehold.rdma.AccessFlag;
 import io.leasehold.rdma.CompletionQueue;
 import io.leasehold.rdma.DeviceOptions;
@@ -15,7 +19,9 @@ import io.leasehold.rdma.RdmaDevice;
 import io.leasehold.rdma.WorkCompletion;
 import java.lang.foreign.Arena;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
@@ -34,9 +40,9 @@ final class ControlConnectionTest {
     private final CompletionQueue received = device.createCompletionQueue(ANSWERS);
     private final Arena arena = Arena.ofShared();
     private final MemoryRegion buffer = domain.register(arena.allocate(ControlCodec.MESSAGE_BYTES), EnumSet.of(AccessFlag.LOCAL_WRITE));
-    private final QueuePair peer = domain.createQueuePair(QueuePairOptions.of(received, received).withDepth(1, ANSWERS));
+    private final QueuePair peer = domain.createQueuePair(QueuePairOptions.of(received, received).withDepth(ControlCodec.RECEIVES, ANSWERS));
     private final ControlConnection connection =
-            new ControlConnection(1, new UUID(0, 1), Optional.empty(), () -> true, _ -> { }, domain, completions);
+            new ControlConnection(1, new UUID(0, 1), Optional.empty(), () -> true, _ -> { }, domain, completions, true);
     private final WorkCompletion completion = new WorkCompletion();
 
     ControlConnectionTest() {
@@ -102,6 +108,41 @@ final class ControlConnectionTest {
         }
         assertThat(arrived()).isEqualTo(ANSWERS);
         assertThat(sent).isEqualTo(ANSWERS / 16);
+    }
+
+    @Test
+    void shortAndLongRepliesArriveWhole() throws Exception {
+        takeAnswers(ANSWERS);
+        for (int length : new int[] {0, 200, 1000, 1}) {
+            Failed reply = new Failed(Reason.CONFLICT, "x".repeat(length));
+            connection.send(length, reply);
+            connection.flush();
+
+            assertThat(received.poll(completion)).isTrue();
+            assertThat(ControlCodec.decode(buffer.memory().asSlice(0, completion.byteLength()))).isEqualTo(new Frame(length, reply));
+        }
+    }
+
+    @Test
+    void afterABurstAllReceivesArePosted() throws Exception {
+        assertThat(burst(ControlBuffers.FIRST_RECEIVES)).isEqualTo(ControlBuffers.FIRST_RECEIVES);
+        assertThat(burst(ControlCodec.RECEIVES)).isEqualTo(ControlCodec.RECEIVES);
+    }
+
+    /// Sends requests, and returns how many arrive before the node takes any.
+    private int burst(int requests) throws Exception {
+        for (int i = 0; i < requests; i++) {
+            peer.newSendBatch().send(i, buffer, 0, ControlCodec.encode(i, new Beat(i), buffer.memory())).post();
+        }
+        arrived();
+        List<long[]> receives = new ArrayList<>();
+        while (completions.poll(completion)) {
+            receives.add(new long[] {completion.id(), completion.byteLength()});
+        }
+        for (int i = 0; i < receives.size(); i++) {
+            assertThat(connection.receive(receives.get(i)[0], (int) receives.get(i)[1])).isEqualTo(new Frame(i, new Beat(i)));
+        }
+        return receives.size();
     }
 
     @Test
