@@ -13,12 +13,17 @@ import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.replication.disk.GroupFiles;
 import io.leasehold.replication.disk.StoredSnapshot;
+import io.leasehold.structures.AccessPath;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.Leasehold;
+import io.leasehold.structures.MapOptions;
 import io.leasehold.structures.Members;
 import io.leasehold.structures.RemoteHashMap;
+import io.leasehold.structures.internal.map.ReplicaReader;
 import io.leasehold.structures.internal.replicated.ClusterClient;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
+import io.leasehold.structures.internal.replicated.protocol.Operation;
+import io.leasehold.structures.internal.replicated.protocol.Place;
 import io.leasehold.structures.internal.replicated.protocol.Request;
 import io.leasehold.testkit.Await;
 import java.io.IOException;
@@ -27,8 +32,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -87,6 +95,25 @@ final class SickMemberTest {
 
     private static List<String> troubles(Leasehold client, int node) {
         return client.members().health(node).map(Members.Health::troubles).orElse(List.of());
+    }
+
+    /// A slow disk makes each authority late. So does a clock that advances by a second whenever the client reads it.
+    @Test
+    void aReaderDoesNotSpendItsTimeoutOnLateAuthorities() {
+        try (TestCluster cluster = new TestCluster(root, 1)) {
+            Leasehold client = cluster.connect();
+            map(client, 1).put(0, new byte[0]);
+            AtomicLong seconds = new AtomicLong();
+            ClusterClient late = new ClusterClient(ClusterClient.of(client.session(), LONG).peers(), Duration.ofHours(1),
+                    () -> TimeUnit.SECONDS.toNanos(seconds.incrementAndGet()), new SplittableRandom(1));
+            Place place = late.onCatalogue(new Operation.Find("map"), late.begin("test")).structure().orElseThrow().places().getFirst();
+            ReplicaReader reader = new ReplicaReader(late, place, "map", MapOptions.defaults(), AccessPath.ONE_SIDED, true);
+
+            assertThat(reader.<String>read(_ -> "read", _ -> "read")).isEqualTo("read");
+
+            assertThat(seconds).hasValueLessThan(200);
+            reader.close();
+        }
     }
 
     @Test

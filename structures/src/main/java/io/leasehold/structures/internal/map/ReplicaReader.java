@@ -226,12 +226,15 @@ public final class ReplicaReader {
         long askedNanos;
         ClusterClient.Reply reply;
         Answer.Authority authority;
-        // The authority may have begun as soon as it was asked for, so one that took a fail-over to come is of little use.
+        int asks = 0;
+        // The authority may have begun as soon as it was asked for, so one that took a fail-over to come is of little use. On a slow disk
+        // the next one comes as late, so the reader goes on with that.
         do {
             askedNanos = clock.getAsLong();
             reply = client.ask(place.group(), new Request.Authorise(place.slot()), deadline);
             authority = ClusterClient.expect(reply.response().answer(), Answer.Authority.class, deadline);
-        } while (clock.getAsLong() - askedNanos > authority.remainingNanos() && deadline.elapsedNanos() < deadline.timeoutNanos() / 2);
+        } while (++asks < ATTEMPTS && clock.getAsLong() - askedNanos > authority.remainingNanos()
+                && deadline.elapsedNanos() < deadline.timeoutNanos() / 2);
         long untilNanos = askedNanos + authority.remainingNanos() - authority.remainingNanos() / DRIFT_PART;
         long originMicros = reply.response().timeMicros() - askedNanos / 1000;
         View known = view;

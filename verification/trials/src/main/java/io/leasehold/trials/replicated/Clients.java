@@ -40,8 +40,11 @@ final class Clients implements AutoCloseable {
     /// Waits until each client has had so many further operations acknowledged.
     void awaitProgress(int operations) {
         long[] before = IntStream.range(0, threads.size()).mapToLong(acknowledged::get).toArray();
-        Await.until(Nodes.HANG, "all clients go on", () -> failure != null
-                || IntStream.range(0, before.length).allMatch(client -> acknowledged.get(client) >= before[client] + operations));
+        for (int client = 0; client < before.length; client++) {
+            int which = client;
+            Await.until(Nodes.HANG, "client " + which + " goes on",
+                    () -> failure != null || acknowledged.get(which) >= before[which] + operations);
+        }
         requireNoFailure();
     }
 
