@@ -54,6 +54,14 @@ enum Fault {
     A_SWEEP_FREES_WAITING_ELEMENTS(Scenario.SPENT, "structures.internal.queue.QueueSweeper", "mark", "forEachBlockLeft", SKIPPED),
     A_SWEEP_WAITS_FOR_NO_WRITER(Scenario.SWEEPS, "structures.internal.handle.Sweep", "run", "awaitWriters", SKIPPED),
     A_MOVED_BLOCK_IS_NOT_WRITTEN(Scenario.SWEEPS, "structures.internal.map.MapSweeper", "relocate", "write", SKIPPED),
+
+    // ---- the resident engine
+    THE_ENGINE_OVERLOOKS_RIVALS(Scenario.CALLED, "structures.internal.map.resident.ResidentMap", "tryInsert", "isUnrivalled",
+            SKIPPED_AS_TRUE),
+    THE_ENGINE_CHANGES_FROZEN_ENTRIES(Scenario.CALLED, "structures.internal.map.resident.ResidentMap", "tryStore", "requireThawed",
+            SKIPPED),
+    THE_ENGINE_SPLITS_UNFROZEN(Scenario.CALLED, "structures.internal.map.resident.ResidentResizer", "split", "freeze", SKIPPED),
+
     // ---- the fabric
     A_DEAD_KEY_OPENS(Scenario.EXCLUSIVE, "rdma.internal.soft.SoftMemoryWindow", "unbind", "revoke", SKIPPED),
     A_SWAP_IS_NOT_MADE(Scenario.WORDS, "rdma.internal.soft.Responder", "atomic", "compareAndSwap", SKIPPED),

@@ -56,7 +56,7 @@ enum Scenario {
             stage -> new QueueScenario(stage, small(QueueOptions.unbounded()).withSlotsPerSegment(16)).swept().play(3, 1)),
     /// The node runs the operations of every other client, and splits for them.
     CALLED("called and one-sided clients share a map", Conditions.USUAL, 120,
-            stage -> new MapScenario(stage, small(), 50).called().grown(30).play(3, 1)),
+            stage -> new MapScenario(stage, small(), 80).called().grown(35).play(3, 1)),
     /// The same for a queue that is often full.
     SERVED("called and one-sided clients share a queue", Conditions.USUAL, 60,
             stage -> new QueueScenario(stage, small(QueueOptions.bounded(6))).called().play(3, 1)),
