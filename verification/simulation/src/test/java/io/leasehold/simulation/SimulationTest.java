@@ -64,7 +64,7 @@ final class SimulationTest {
         assertThat(counts(output, "queue pairs, all clients")).containsExactly(8L * nodes, 8L);
         assertThat(counts(output, "sessions begun meanwhile")).containsExactly(0L, 0L);
         assertThat(counts(output, "nodes with a part of the map").getFirst()).isGreaterThan(3);
-        assertThat(counts(output, "heartbeats and other doorbells/s, all clients").getLast()).isBetween(8L, 9L);
+        assertThat(counts(output, "heartbeats and other doorbells/s, all clients").getLast()).isBetween(2L, 3L);
         assertThat(counts(output, "registry requests/s, all clients").getLast()).isEqualTo(20);
         assertThat(counts(output, "registry bytes/s, all clients").getLast()).isBetween(1_000L, 2_000L);
     }
