@@ -1,8 +1,5 @@
 package io.leasehold.lease.internal.node.memory;
 
-import static java.lang.foreign.ValueLayout.JAVA_BYTE;
-import static java.lang.foreign.ValueLayout.JAVA_LONG;
-
 import io.leasehold.lease.HeapKind;
 import io.leasehold.lease.internal.protocol.ControlMessage.Range;
 import io.leasehold.lease.internal.resident.Declined;
@@ -16,7 +13,7 @@ public final class CheckedMemory implements ResidentMemory {
     private final NodeHeap heap;
     private final Allocation root;
     private final Residence residence;
-    private final MemorySegment memory;
+    private final MemoryViews memory;
     private final long firstAddress;
     private final Atomics atomics;
     private final LongSupplier clock;
@@ -28,7 +25,7 @@ public final class CheckedMemory implements ResidentMemory {
         this.heap = heap;
         root = heap.root();
         this.residence = residence;
-        this.memory = memory;
+        this.memory = new MemoryViews(memory);
         this.firstAddress = firstAddress;
         this.atomics = atomics;
         this.clock = clock;
@@ -65,37 +62,37 @@ public final class CheckedMemory implements ResidentMemory {
 
     @Override
     public long word(long address) {
-        long word = memory.get(JAVA_LONG, checked(address, Long.BYTES));
+        long word = memory.word(checked(address, Long.BYTES));
         VarHandle.acquireFence();
         return word;
     }
 
     @Override
     public void read(long address, long[] into, int at, int count) {
-        MemorySegment.copy(memory, JAVA_LONG, checked(address, (long) count * Long.BYTES), into, at, count);
+        memory.read(checked(address, (long) count * Long.BYTES), into, at, count);
         VarHandle.acquireFence();
     }
 
     @Override
     public void read(long address, byte[] into, int at, int length) {
-        MemorySegment.copy(memory, JAVA_BYTE, checked(address, length), into, at, length);
+        memory.read(checked(address, length), into, at, length);
         VarHandle.acquireFence();
     }
 
     @Override
     public void setWord(long address, long word) {
         VarHandle.releaseFence();
-        memory.set(JAVA_LONG, checked(address, Long.BYTES), word);
+        memory.setWord(checked(address, Long.BYTES), word);
     }
 
     @Override
     public void write(long address, long[] from, int count) {
-        MemorySegment.copy(from, 0, memory, JAVA_LONG, checked(address, (long) count * Long.BYTES), count);
+        memory.write(checked(address, (long) count * Long.BYTES), from, count);
     }
 
     @Override
     public void write(long address, byte[] from, int length) {
-        MemorySegment.copy(from, 0, memory, JAVA_BYTE, checked(address, length), length);
+        memory.write(checked(address, length), from, length);
     }
 
     @Override
