@@ -52,9 +52,6 @@ final class HeldMap extends HeldTable {
         List<Answer.Outcome> outcomes = new ArrayList<>(edits.size());
         long answerBytes = 0;
         for (Edit edit : edits) {
-            if (edits.size() > 1 && outcomes.size() % Rows.PREFETCHED_ROWS == 0) {
-                rows.prefetch(edits.stream().skip(outcomes.size()).limit(Rows.PREFETCHED_ROWS).map(Edit::key).toList());
-            }
             byte[] row = live(edit.key(), now);
             answerBytes += row != null && edit.wantsValue() ? row.length : 0;
             if (answerBytes > Operation.BATCH_BYTES && !outcomes.isEmpty()) {

@@ -8,6 +8,7 @@ import io.leasehold.structures.internal.replicated.protocol.Encoder;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -26,8 +27,7 @@ final class Rows {
     private static final int OVERHEAD_BYTES = 96;
     /// The rows of one entry are written early when they take so much of the Java heap.
     private static final long TOUCHED_BYTES_MAX = 8 << 20;
-    /// Prefetched rows have at most 32 KiB, so this many stay within that limit.
-    static final int PREFETCHED_ROWS = 255;
+    private static final int LOADED_ROWS = 256;
     private static final byte[] ABSENT = {};
 
     private final Tables tables;
@@ -92,27 +92,18 @@ final class Rows {
         return touch(key).row;
     }
 
-    /// Reads the rows of up to [#PREFETCHED_ROWS] keys together, as far as that is quicker than one by one.
-    void prefetch(List<byte[]> keys) {
-        if (touchedBytes > TOUCHED_BYTES_MAX) {
-            flush();
-        }
-        tables.run(() -> table.prefetch(keys, (key, stored) -> {
-            if (touched.putIfAbsent(new Key(key), new Touched(stored)) == null) {
-                touchedBytes += bytesOf(key, stored);
-            }
-        }));
-    }
-
     private Touched touch(byte[] key) {
         if (touchedBytes > TOUCHED_BYTES_MAX) {
             flush();
         }
-        return touched.computeIfAbsent(new Key(key), _ -> {
-            byte[] stored = tables.<byte @Nullable []>get(() -> table.get(key));
-            touchedBytes += bytesOf(key, stored);
-            return new Touched(stored);
-        });
+        Key wanted = new Key(key);
+        Touched entry = touched.get(wanted);
+        if (entry == null) {
+            entry = new Touched(tables.<byte @Nullable []>get(() -> table.get(key)));
+            touched.put(wanted, entry);
+            touchedBytes += bytesOf(key, entry.stored);
+        }
+        return entry;
     }
 
     /// Sets the row of a key, or removes it.
@@ -192,14 +183,18 @@ final class Rows {
         List<byte[]> keys = new ArrayList<>();
         List<byte[]> rows = new ArrayList<>();
         for (boolean hasMore = true; hasMore; keys.clear(), rows.clear()) {
-            for (long bytes = 0; hasMore && keys.size() < PREFETCHED_ROWS && bytes < TOUCHED_BYTES_MAX;) {
+            for (long bytes = 0; hasMore && keys.size() < LOADED_ROWS && bytes < TOUCHED_BYTES_MAX;) {
                 byte[] record = records.get();
                 hasMore = record.length > 0 && Decoder.read(record, in -> keys.add(in.bytes()) && rows.add(in.bytes()));
                 bytes += record.length;
             }
-            prefetch(keys);
+            BitSet present = new BitSet();
+            int added = tables.get(() -> table.addSome(keys, rows, present));
             for (int i = 0; i < keys.size(); i++) {
-                if (get(keys.get(i)) == null) {
+                if (i < added && !present.get(i)) {
+                    grow(bytesOf(keys.get(i), rows.get(i)));
+                    index.accept(keys.get(i), rows.get(i));
+                } else if (i >= added && get(keys.get(i)) == null) {
                     set(keys.get(i), rows.get(i));
                     index.accept(keys.get(i), rows.get(i));
                 }

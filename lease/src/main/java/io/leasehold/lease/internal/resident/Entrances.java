@@ -3,6 +3,7 @@ package io.leasehold.lease.internal.resident;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// Where a session on the local link finds the engine of its node, which is in the same JVM. Thread-safe.
@@ -10,10 +11,12 @@ public final class Entrances {
     private static final Map<Key, Entrance> OPEN = new ConcurrentHashMap<>();
 
     /// Runs the requests of one session on the calling thread.
-    @FunctionalInterface
     public interface Entrance {
         /// Returns the response, as [ResidentCaller#callEngine] does.
         byte[] call(long allocation, byte[] request);
+
+        /// See [ResidentCaller#visit].
+        boolean visit(long allocation, Consumer<ResidentMemory> work);
     }
 
     private record Key(long nodeEpoch, UUID session) {

@@ -2,6 +2,7 @@ package io.leasehold.lease.internal.resident;
 
 import io.leasehold.lease.call.Caller;
 import java.time.Duration;
+import java.util.function.Consumer;
 
 /// A session's caller, which also knows the shortest way to the node's resident engine. Thread-safe.
 public interface ResidentCaller extends Caller {
@@ -14,8 +15,10 @@ public interface ResidentCaller extends Caller {
     /// Whether calls of the engine travel on a stream, over TCP or shared memory.
     boolean hasStream();
 
-    /// Whether the engine is in this JVM, and runs on the calling thread.
-    boolean isDirect();
+    /// Runs `work` on the calling thread in place of the engine, and passes on what it throws. The memory is valid only meanwhile.
+    ///
+    /// @return false if it has not run, because the node is not in this JVM on the software fabric, or the session may not write the heap
+    boolean visit(Consumer<ResidentMemory> work);
 
     /// As [#callAndWait]. A stream has a timeout of its own.
     ///

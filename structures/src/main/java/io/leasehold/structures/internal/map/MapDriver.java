@@ -78,7 +78,7 @@ public final class MapDriver<K, V> {
     }
 
     /// Returns whether the node has carried out all of the changes.
-    boolean call(List<K> keys, List<Change<V>> changes, int first, int end) {
+    private boolean call(List<K> keys, List<Change<V>> changes, int first, int end) {
         boolean writes = false;
         for (int i = first; i < end && !writes; i++) {
             writes = changes.get(i).writes();

@@ -132,7 +132,7 @@ public final class MapService implements Service {
     private void run(byte[] source, GrowingBuffer results) {
         map.key(source, keyAt, keyBytes);
         if (kind.hasValue()) {
-            map.value(valueAt, valueBytes, lifeNanos == 0 ? 0 : now() + lifeNanos == 0 ? 1 : now() + lifeNanos);
+            map.value(source, valueAt, valueBytes, lifeNanos == 0 ? 0 : now() + lifeNanos == 0 ? 1 : now() + lifeNanos);
         }
         for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
             if (kind.hasValue()) {

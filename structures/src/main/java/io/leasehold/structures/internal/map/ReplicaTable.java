@@ -15,14 +15,15 @@ import io.leasehold.structures.internal.map.layout.MapRoot;
 import io.leasehold.structures.internal.map.state.MapCodecs;
 import io.leasehold.structures.internal.map.state.MapContext;
 import io.leasehold.structures.internal.memory.leased.LeaseTerms;
-import java.util.ArrayList;
+import java.time.Duration;
+import java.util.BitSet;
 import java.util.List;
 import java.util.OptionalInt;
-import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /// The map of bytes in which one node keeps its copy of a replicated structure. The node's applier writes it, and clients read it.
-/// No operation waits for an unreachable node. Thread-safe.
+/// No operation waits for an unreachable node. It is thread-safe, except that only the applier may get and set rows of a table that it
+/// has created.
 public final class ReplicaTable implements AutoCloseable {
     /// Heaps whose names begin so are replicas. The structure's name follows the next slash.
     public static final String HEAP_PREFIX = "leasehold/replica/";
@@ -30,8 +31,12 @@ public final class ReplicaTable implements AutoCloseable {
     private static final MapOptions APPLIER = MapOptions.defaults().withLocationCacheEntries(0);
 
     private final Handle<MapEngine<byte[], byte[]>> handle;
+    /// `null` at a client.
+    private final @Nullable ResidentRows resident;
 
     private ReplicaTable(Session session, RemoteHeap heap, MapOptions options, AccessPath path, OptionalInt seed) {
+        resident = seed.isEmpty() ? null : new ResidentRows(
+                () -> heap.in(session.successor(Duration.ZERO)).caller().orElse(null) instanceof ResidentCaller caller ? caller : null);
         handle = Handle.open(heap.name(), new Origin(session, heap, Protection.STRUCTURE, LeaseTerms.DEFAULT), options.timeout(),
                 memory -> MapEngine.of(MapContext.open(heap.name(), memory, options, Codec.BYTES, MapCodecs.ROWS, 0, seed), path));
     }
@@ -41,9 +46,7 @@ public final class ReplicaTable implements AutoCloseable {
     /// @param seed of the hash. All copies of a structure have the same, so a scan can go on in any of them.
     public static ReplicaTable create(Session session, String heap, int seed) {
         RemoteHeap created = session.openHeap(heap, MapRoot.bytes(MapRoot.ROOT_DEPTH_MAX));
-        // On the software fabric the applier's own thread runs the resident engine.
-        boolean isDirect = created.caller().orElse(null) instanceof ResidentCaller caller && caller.isDirect();
-        return new ReplicaTable(session, created, APPLIER, isDirect ? AccessPath.CALLS : AccessPath.ONE_SIDED, OptionalInt.of(seed));
+        return new ReplicaTable(session, created, APPLIER, AccessPath.ONE_SIDED, OptionalInt.of(seed));
     }
 
     /// Opens a table to read it.
@@ -57,7 +60,7 @@ public final class ReplicaTable implements AutoCloseable {
     }
 
     public byte @Nullable [] get(byte[] key) {
-        return handle.call(false, map -> map.driver().get(key));
+        return resident != null && resident.tryGet(key) ? resident.found() : handle.call(false, map -> map.driver().get(key));
     }
 
     /// The row of each key, or `null`.
@@ -69,23 +72,19 @@ public final class ReplicaTable implements AutoCloseable {
 
     /// Stores each row under its key, or removes the key if the row is `null`. The keys must differ.
     public void setAll(List<byte[]> keys, List<byte @Nullable []> rows) {
-        List<Change<byte[]>> changes = new ArrayList<>(rows.size());
-        rows.forEach(row -> changes.add(row == null ? Change.delete(MapCodecs.ROWS) : Change.set(MapCodecs.ROWS, row, 0)));
-        if (!keys.isEmpty() && !handle.call(false, map -> map.driver().call(keys, changes, 0, keys.size()))) {
-            runAll(keys, changes);
+        int done = resident == null || keys.isEmpty() ? 0 : resident.setAll(keys, rows, null);
+        if (done < keys.size()) {
+            runAll(keys.subList(done, keys.size()), rows.stream().skip(done)
+                    .map(row -> row == null ? Change.delete(MapCodecs.ROWS) : Change.set(MapCodecs.ROWS, row, 0)).toList());
         }
     }
 
-    /// Shows `found` the row, or `null`, of as many keys as the resident engine reads by itself. Those rows are short.
-    public void prefetch(List<byte[]> keys, BiConsumer<byte[], byte @Nullable []> found) {
-        List<Change<byte[]>> gets = new ArrayList<>(keys.size());
-        keys.forEach(_ -> gets.add(Change.get(MapCodecs.ROWS)));
-        boolean _ = handle.call(false, map -> map.driver().call(keys, gets, 0, keys.size()));
-        for (int i = 0; i < keys.size(); i++) {
-            if (gets.get(i).isDone()) {
-                found.accept(keys.get(i), gets.get(i).previous());
-            }
-        }
+    /// Stores rows under keys that have none, as far as the resident engine does that by itself.
+    ///
+    /// @param present gets the bit of each key that had a row
+    /// @return how many of the first keys it has dealt with
+    public int addSome(List<byte[]> keys, List<byte[]> rows, BitSet present) {
+        return resident == null ? 0 : resident.setAll(keys, rows, present);
     }
 
     private void runAll(List<byte[]> keys, List<Change<byte[]>> changes) {

@@ -7,25 +7,28 @@ import io.leasehold.lease.internal.node.memory.NodeHeap;
 import io.leasehold.lease.internal.node.memory.Residence;
 import io.leasehold.lease.internal.resident.GrowingBuffer;
 import io.leasehold.lease.internal.resident.Resident;
+import io.leasehold.lease.internal.resident.ResidentMemory;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.function.Consumer;
 
 /// One session's use of the resident engine of one heap, with the policy's latest word on it. Thread-safe.
 final class Tenancy implements Residence.Guest {
     final NodeSession session;
     final NodeHeap heap;
     private final Residence residence;
+    private final ResidentMemory memory;
     private final Resident.Client client;
     private final Tenants tenants;
     private volatile boolean isAdmitted = true;
     private volatile boolean mayWrite;
-    /// Only the control thread uses it.
-    private boolean wasReviewed;
+    private volatile boolean wasReviewed;
 
-    Tenancy(NodeSession session, NodeHeap heap, Residence residence, Resident.Client client, Tenants tenants) {
+    Tenancy(NodeSession session, NodeHeap heap, Residence residence, ResidentMemory memory, Resident.Client client, Tenants tenants) {
         this.session = session;
         this.heap = heap;
         this.residence = residence;
+        this.memory = memory;
         this.client = client;
         this.tenants = tenants;
     }
@@ -49,6 +52,23 @@ final class Tenancy implements Residence.Guest {
         return true;
     }
 
+    /// Returns false if the tenancy has ended or may not write, and `work` has not run.
+    boolean visit(Consumer<ResidentMemory> work) {
+        residence.enter(this);
+        try {
+            if (!isAdmitted || !mayWrite) {
+                return false;
+            }
+            if (wasReviewed) {
+                wasReviewed = false;
+            }
+            work.accept(memory);
+            return true;
+        } finally {
+            residence.leave();
+        }
+    }
+
     @Override
     public boolean isAdmitted() {
         return isAdmitted;
@@ -65,7 +85,7 @@ final class Tenancy implements Residence.Guest {
         mayWrite = may;
     }
 
-    /// Notes a review, and returns whether there was an earlier one.
+    /// Notes a review, and returns whether there was an earlier one since the last visit.
     boolean review() {
         boolean before = wasReviewed;
         wasReviewed = true;

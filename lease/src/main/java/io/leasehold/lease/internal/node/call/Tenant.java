@@ -1,18 +1,21 @@
 package io.leasehold.lease.internal.node.call;
 
 import io.leasehold.lease.internal.node.grant.NodeSession;
+import io.leasehold.lease.internal.resident.Entrances.Entrance;
 import io.leasehold.lease.internal.resident.GrowingBuffer;
+import io.leasehold.lease.internal.resident.ResidentMemory;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The way of one session to the resident engines, whichever link its calls take. Thread-safe.
-public final class Tenant {
+public final class Tenant implements Entrance {
     private static final int RESPONSE_BYTES = 256;
     /// A node that is closing runs no more tasks.
     private static final long ADMISSION_SECONDS = 5;
@@ -48,16 +51,30 @@ public final class Tenant {
                 ? Arrays.copyOf(response.bytes().array(), response.bytes().position()) : null;
     }
 
-    /// Serves a request of the local link, and waits for the admission if it must.
-    byte[] call(long allocation, byte[] request) {
+    @Override
+    public byte[] call(long allocation, byte[] request) {
         byte[] response = respond(allocation, request, true);
         if (response == null) {
-            CompletableFuture<Boolean> decided = new CompletableFuture<>();
-            admit(allocation, () -> decided.complete(true));
-            decided.completeOnTimeout(false, ADMISSION_SECONDS, TimeUnit.SECONDS).join();
+            awaitDecision(allocation);
             response = respond(allocation, request, true);
         }
         return response == null ? new byte[0] : response;
+    }
+
+    @Override
+    public boolean visit(long allocation, Consumer<ResidentMemory> work) {
+        Tenancy tenancy = find(allocation);
+        if (tenancy == null || !tenancy.isAdmitted()) {
+            awaitDecision(allocation);
+            tenancy = find(allocation);
+        }
+        return tenancy != null && tenancy.visit(work);
+    }
+
+    private void awaitDecision(long allocation) {
+        CompletableFuture<Boolean> decided = new CompletableFuture<>();
+        admit(allocation, () -> decided.complete(true));
+        decided.completeOnTimeout(false, ADMISSION_SECONDS, TimeUnit.SECONDS).join();
     }
 
     @Nullable Tenancy find(long allocation) {

@@ -5,12 +5,14 @@ import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.internal.node.fabric.NodeFabric;
 import io.leasehold.lease.internal.node.grant.NodeSession;
 import io.leasehold.lease.internal.node.grant.Permissions;
+import io.leasehold.lease.internal.node.memory.Atomics;
 import io.leasehold.lease.internal.node.memory.CheckedMemory;
 import io.leasehold.lease.internal.node.memory.FreeRanges.Span;
 import io.leasehold.lease.internal.node.memory.NodeHeap;
 import io.leasehold.lease.internal.node.memory.Residence;
 import io.leasehold.lease.internal.resident.Entrances;
 import io.leasehold.lease.internal.resident.Resident;
+import io.leasehold.lease.internal.resident.ResidentMemory;
 import io.leasehold.lease.internal.resident.ResidentProvider;
 import io.leasehold.lease.internal.time.TimingWheel;
 import io.leasehold.lease.internal.time.TimingWheel.Timer;
@@ -44,7 +46,7 @@ public final class Tenants {
         List<Span> extentsAtHand(NodeSession session, NodeHeap heap, HeapKind kind, long minBytes, long preferredBytes);
     }
 
-    private record Engine(Residence residence, Resident resident, Set<Tenancy> tenancies) {
+    private record Engine(Residence residence, ResidentMemory memory, Resident resident, Set<Tenancy> tenancies) {
     }
 
     private final @Nullable ResidentProvider provider =
@@ -83,7 +85,7 @@ public final class Tenants {
         Tenant tenant = new Tenant(session, this);
         tenants.put(session, tenant);
         if (provider != null && fabric.isSoftware()) {
-            Entrances.add(epoch, session.id, tenant::call);
+            Entrances.add(epoch, session.id, tenant);
         }
     }
 
@@ -131,7 +133,7 @@ public final class Tenants {
             engine = attach(provider, heap);
             engines.put(heap, engine);
         }
-        Tenancy tenancy = new Tenancy(tenant.session, heap, engine.residence, engine.resident.admit(), this);
+        Tenancy tenancy = new Tenancy(tenant.session, heap, engine.residence, engine.memory, engine.resident.admit(), this);
         tenancy.setMayWrite(permissions.mayCallUpdates(tenant.session, heap.target()));
         engine.tenancies.add(tenancy);
         tenant.add(tenancy);
@@ -139,10 +141,11 @@ public final class Tenants {
     }
 
     private Engine attach(ResidentProvider from, NodeHeap heap) {
-        var atomics = fabric.atomics();
+        Atomics atomics = fabric.atomics();
         Residence residence = heap.openResidence(controlThread);
-        var memory = new CheckedMemory(heap, residence, fabric.memory(), from.firstAddress(options.node()), atomics, options.clock());
-        return new Engine(residence, from.attach(memory), new LinkedHashSet<>());
+        ResidentMemory memory =
+                new CheckedMemory(heap, residence, fabric.memory(), from.firstAddress(options.node()), atomics, options.clock());
+        return new Engine(residence, memory, from.attach(memory), new LinkedHashSet<>());
     }
 
     void endSoonIfIdle(Tenancy tenancy) {

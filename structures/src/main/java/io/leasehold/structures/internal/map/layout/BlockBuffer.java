@@ -42,12 +42,12 @@ public final class BlockBuffer {
         memory.write(block, bytes, length);
     }
 
-    /// Begins a block with a key and a value from `source`; [#seal] must follow.
-    public void fill(byte[] source, int keyAt, int keyBytes, int valueAt, int valueBytes) {
+    /// Begins a block with a key and a value; [#seal] must follow.
+    public void fill(byte[] key, int keyAt, int keyBytes, byte[] value, int valueAt, int valueBytes) {
         resize(KeyValueBlock.bytes(keyBytes, valueBytes));
         fields.putInt(KeyValueBlock.KEY_LENGTH_OFFSET, keyBytes).putInt(KeyValueBlock.VALUE_LENGTH_OFFSET, valueBytes);
-        System.arraycopy(source, keyAt, bytes, HEADER_BYTES, keyBytes);
-        System.arraycopy(source, valueAt, bytes, HEADER_BYTES + keyBytes, valueBytes);
+        System.arraycopy(key, keyAt, bytes, HEADER_BYTES, keyBytes);
+        System.arraycopy(value, valueAt, bytes, HEADER_BYTES + keyBytes, valueBytes);
     }
 
     /// Completes the header.
@@ -114,6 +114,10 @@ public final class BlockBuffer {
 
     public void putValue(ByteBuffer into) {
         into.put(bytes, HEADER_BYTES + keyBytes(), valueBytes());
+    }
+
+    public byte[] copyOfValue() {
+        return Arrays.copyOfRange(bytes, HEADER_BYTES + keyBytes(), blockBytes());
     }
 
     private int keyCheck() {

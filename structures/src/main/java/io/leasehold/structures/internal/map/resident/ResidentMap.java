@@ -82,9 +82,9 @@ public final class ResidentMap {
         pair.locate(hash);
     }
 
-    /// Sets the value that [#tryStore] writes, which lies in the key's array.
-    public void value(int at, int length, long expiry) {
-        made.fill(source, keyAt, keyBytes, at, length);
+    /// Sets the value that [#tryStore] writes.
+    public void value(byte[] bytes, int at, int length, long expiry) {
+        made.fill(source, keyAt, keyBytes, bytes, at, length);
         made.seal(firstWord, hash, expiry);
     }
 

@@ -1,0 +1,113 @@
+package io.leasehold.structures.internal.map;
+
+import io.leasehold.lease.internal.resident.Declined;
+import io.leasehold.lease.internal.resident.ResidentCaller;
+import io.leasehold.lease.internal.resident.ResidentMemory;
+import io.leasehold.structures.Codec;
+import io.leasehold.structures.internal.handle.StructureCalls;
+import io.leasehold.structures.internal.map.layout.BlockBuffer;
+import io.leasehold.structures.internal.map.resident.ResidentMap;
+import io.leasehold.structures.internal.map.state.MapCodecs;
+import java.util.BitSet;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// The applier's way to a [ReplicaTable] on the software fabric: its own thread runs the resident engine, without a call. Each method may
+/// leave its work to the one-sided engine. Not thread-safe.
+final class ResidentRows {
+    /// A row that needs so many splits is left.
+    private static final int ATTEMPTS_MAX = 48;
+
+    private final Supplier<@Nullable ResidentCaller> callers;
+    private @Nullable ResidentCaller caller;
+    /// The node makes a new view of the heap whenever its engine has been idle.
+    private @Nullable ResidentMemory memory;
+    private @Nullable ResidentMap map;
+    private final Consumer<ResidentMemory> lookUp = this::lookUp;
+    private byte[] wanted = {};
+    private byte @Nullable [] found;
+    private int done;
+
+    /// @param callers gives the table's caller in the session that is open now
+    ResidentRows(Supplier<@Nullable ResidentCaller> callers) {
+        this.callers = callers;
+    }
+
+    private boolean visit(Consumer<ResidentMemory> work) {
+        ResidentCaller now = caller != null ? caller : callers.get();
+        try {
+            caller = now;
+            boolean hasVisited = now != null && now.visit(work);
+            caller = hasVisited ? now : null;
+            return hasVisited;
+        } catch (Declined _) {
+            return false;
+        }
+    }
+
+    private ResidentMap mapIn(ResidentMemory view) {
+        if (map == null || !view.equals(memory)) {
+            map = new ResidentMap(view, Codec.BYTES.name(), MapCodecs.ROWS.name());
+            memory = view;
+        }
+        return map;
+    }
+
+    /// Reads the row of `key`, and returns whether [#found()] has the result.
+    boolean tryGet(byte[] key) {
+        wanted = key;
+        return visit(lookUp);
+    }
+
+    private void lookUp(ResidentMemory view) {
+        ResidentMap rows = mapIn(view);
+        rows.key(wanted, 0, wanted.length);
+        BlockBuffer block = rows.find(true);
+        found = block == null ? null : block.copyOfValue();
+    }
+
+    byte @Nullable [] found() {
+        return found;
+    }
+
+    /// Stores each row under its key, or removes the key if the row is `null`.
+    ///
+    /// @param present if not `null`, a key that has a row keeps it, and gets its bit here
+    /// @return for how many of the first keys it has done that
+    int setAll(List<byte[]> keys, List<? extends byte @Nullable []> rows, @Nullable BitSet present) {
+        done = 0;
+        boolean _ = visit(view -> {
+            while (done < keys.size() && set(mapIn(view), keys.get(done), rows.get(done), present)) {
+                done++;
+                view.pause();
+            }
+        });
+        return done;
+    }
+
+    private boolean set(ResidentMap rows, byte[] key, byte @Nullable [] row, @Nullable BitSet present) {
+        if (row != null && key.length + row.length > StructureCalls.ENTRY_BYTES_MAX) {
+            return false;
+        }
+        rows.key(key, 0, key.length);
+        if (row == null) {
+            boolean isGone = rows.find(false) == null || rows.tryRemove();
+            rows.mergeNowAndThen();
+            return isGone;
+        }
+        rows.value(row, 0, row.length, 0);
+        for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+            rows.reserve();
+            if (rows.find(false) != null && present != null) {
+                present.set(done);
+                return true;
+            }
+            if (rows.tryStore()) {
+                return true;
+            }
+        }
+        return false;
+    }
+}
