@@ -117,8 +117,10 @@ final class IdleSessionsTest {
         Session session = connect(IDLE, device);
         List<RemoteAddress> held = IntStream.range(0, NODES).mapToObj(node -> session.allocate(64, Placement.on(node))).toList();
         assertThat(sessions()).containsExactly(1, 1, 1);
-        Await.until(WAIT, "each session has four queue pairs, each with a thread",
-                () -> device.resources().queuePairs() == 4 * NODES && device.resources().threads() >= 4 * NODES);
+        // Over TCP only a busy session has spares.
+        int pairs = (link == Link.TCP ? 2 : 4) * NODES;
+        Await.until(WAIT, "each session has its queue pairs, each with a thread",
+                () -> device.resources().queuePairs() == pairs && device.resources().threads() >= pairs);
 
         held.forEach(session::free);
 

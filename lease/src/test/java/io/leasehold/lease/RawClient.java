@@ -48,7 +48,9 @@ public final class RawClient implements AutoCloseable {
     private static final Duration PATIENCE = Duration.ofSeconds(10);
     private static final int RECEIVES_AT = 0;
     private static final int SEND_AT = ControlCodec.RECEIVES * ControlCodec.MESSAGE_BYTES;
-    private static final int SCRATCH_AT = SEND_AT + ControlCodec.MESSAGE_BYTES;
+    /// The device reads a buffer again if the node had no receive for it yet.
+    private static final int SEND_BUFFERS = 2 * ControlCodec.RECEIVES;
+    private static final int SCRATCH_AT = SEND_AT + SEND_BUFFERS * ControlCodec.MESSAGE_BYTES;
 
     public final UUID id;
     private final EndpointAddress node;
@@ -64,6 +66,7 @@ public final class RawClient implements AutoCloseable {
     private @Nullable QueuePair control;
     private @Nullable Welcome welcome;
     private long lastRequest;
+    private long sends;
     private int asking;
     public int active;
     int wordKey;
@@ -190,20 +193,24 @@ public final class RawClient implements AutoCloseable {
     }
 
     public void send(long requestId, Request request) {
-        MemorySegment buffer = memory.memory().asSlice(SEND_AT, ControlCodec.MESSAGE_BYTES);
-        sendBytes(ControlCodec.encode(requestId, request, buffer));
+        sendBytes(ControlCodec.encode(requestId, request, sendBuffer()));
     }
 
     /// Sends what lies in [#sendBuffer].
     public void sendBytes(int lengthBytes) {
         SendBatch batch = control().newSendBatch();
-        batch.send(-1, memory, SEND_AT, lengthBytes);
+        batch.send(-1, memory, sendAt(), lengthBytes);
+        sends++;
         assertThat(batch.post()).isEqualTo(PostStatus.POSTED);
         pump();
     }
 
     public MemorySegment sendBuffer() {
-        return memory.memory().asSlice(SEND_AT, ControlCodec.MESSAGE_BYTES);
+        return memory.memory().asSlice(sendAt(), ControlCodec.MESSAGE_BYTES);
+    }
+
+    private long sendAt() {
+        return SEND_AT + sends % SEND_BUFFERS * ControlCodec.MESSAGE_BYTES;
     }
 
     SendBatch controlBatch() {

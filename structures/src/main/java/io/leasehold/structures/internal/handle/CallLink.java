@@ -207,7 +207,7 @@ public final class CallLink {
             memory.prepareCall(isUpdate);
             long number = handle.get();
             request.rewind().put(StructureCalls.VERSION).put(isUpdate ? StructureCalls.UPDATE : StructureCalls.QUERY).putLong(number);
-            byte[] response = isUpdate ? update(request) : exchange(request.array(), false);
+            byte[] response = isUpdate ? update(request) : exchange(StructureCalls.arrayOf(request), false);
             byte status = statusOf(response);
             if (status == StructureCalls.DONE) {
                 return ByteBuffer.wrap(response).position(1);
@@ -231,7 +231,7 @@ public final class CallLink {
                 lane = freeLanes.isEmpty() ? new Lane(lanes++) : freeLanes.pop();
             }
             try {
-                return exchange(request.put((byte) lane.number).putLong(++lane.sequence).array(), true);
+                return exchange(StructureCalls.arrayOf(request.put((byte) lane.number).putLong(++lane.sequence)), true);
             } finally {
                 synchronized (freeLanes) {
                     freeLanes.push(lane);

@@ -62,10 +62,18 @@ public final class StructureCalls {
         return description.array();
     }
 
+    /// The array of a request or a response, whose indices are the buffer's.
+    public static byte[] arrayOf(ByteBuffer message) {
+        if (message.arrayOffset() != 0) {
+            throw new IllegalArgumentException("the buffer is a slice of its array");
+        }
+        return message.array();
+    }
+
     /// Reads the name of the next codec of a description.
     public static String getName(ByteBuffer description) {
         int length = skipBytes(description);
-        return new String(description.array(), description.position() - length, length, StandardCharsets.UTF_8);
+        return new String(arrayOf(description), description.position() - length, length, StandardCharsets.UTF_8);
     }
 
     /// The length of a query or an update before its operations.

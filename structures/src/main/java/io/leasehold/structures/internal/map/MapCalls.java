@@ -110,7 +110,7 @@ final class MapCalls<K, V> {
 
     private ByteBuffer encode(List<K> keys, List<Change<V>> changes, int[] plan, int planned, int bytes, boolean isUpdate) {
         ByteBuffer request = CallLink.newRequest(isUpdate, TIME_BYTES + 1 + bytes);
-        MemorySegment whole = MemorySegment.ofArray(request.array());
+        MemorySegment whole = MemorySegment.ofArray(StructureCalls.arrayOf(request));
         int timeAt = request.position();
         request.position(timeAt + TIME_BYTES).put((byte) (planned / PLAN_INTS));
         for (int i = 0; i < planned; i += PLAN_INTS) {
@@ -173,7 +173,7 @@ final class MapCalls<K, V> {
         }
         MemorySegment expected = change.expectedBytes();
         MemorySegment value = expected != null && outcome == PRESENT ? expected
-                : MemorySegment.ofArray(results.array()).asSlice(results.position() - length, length);
+                : MemorySegment.ofArray(StructureCalls.arrayOf(results)).asSlice(results.position() - length, length);
         try {
             // An equal value may have other bytes. The one-sided engine changes it then.
             if (change.present(value) == Intent.Action.KEEP || outcome == PRESENT) {

@@ -96,7 +96,7 @@ public final class MapService implements Service {
             for (; done < count && results.bytes().position() - start < RESULTS_BYTES_MAX; done++) {
                 memory.pause();
                 parse(operations, mayWrite);
-                run(operations.array(), results);
+                run(StructureCalls.arrayOf(operations), results);
                 if (mayWrite) {
                     map.mergeNowAndThen();
                 }

@@ -75,7 +75,7 @@ final class QueueCalls<E> {
             return false;
         }
         ByteBuffer request = CallLink.newRequest(true, 2 + count * Integer.BYTES + (int) bytes).put(PUT).put((byte) count);
-        MemorySegment whole = MemorySegment.ofArray(request.array());
+        MemorySegment whole = MemorySegment.ofArray(StructureCalls.arrayOf(request));
         for (int i = 0; i < count; i++) {
             codec.encode(elements.get(from + i), StructureCalls.putRoom(request, whole, lengths[i]));
         }
@@ -152,7 +152,7 @@ final class QueueCalls<E> {
 
     private static MemorySegment getElement(ByteBuffer from) {
         int length = StructureCalls.skipBytes(from);
-        return MemorySegment.ofArray(from.array()).asSlice(from.position() - length, length);
+        return MemorySegment.ofArray(StructureCalls.arrayOf(from)).asSlice(from.position() - length, length);
     }
 
     private static Segments.Place getPlace(ByteBuffer from) {

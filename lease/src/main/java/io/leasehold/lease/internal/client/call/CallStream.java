@@ -124,8 +124,8 @@ final class CallStream {
 
     private void sendEarly() {
         sending.lock();
-        StreamLine now = line;
         try {
+            StreamLine now = line;
             if (now != null) {
                 send(now);
                 if (now.hasUnsent()) {

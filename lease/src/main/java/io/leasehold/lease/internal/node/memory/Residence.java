@@ -147,8 +147,7 @@ public final class Residence {
 
     /// Waits until the engine has dropped the pointers that it has now.
     void pass() {
-        gate.lock();
-        gate.unlock();
+        excluding(() -> { });
     }
 
     void publishChunks() {

@@ -40,7 +40,8 @@ final class ControlConnectionTest {
     private final CompletionQueue received = device.createCompletionQueue(ANSWERS);
     private final Arena arena = Arena.ofShared();
     private final MemoryRegion buffer = domain.register(arena.allocate(ControlCodec.MESSAGE_BYTES), EnumSet.of(AccessFlag.LOCAL_WRITE));
-    private final QueuePair peer = domain.createQueuePair(QueuePairOptions.of(received, received).withDepth(ControlCodec.RECEIVES, ANSWERS));
+    private final QueuePair peer =
+            domain.createQueuePair(QueuePairOptions.of(received, received).withDepth(ControlCodec.RECEIVES, ANSWERS));
     private final ControlConnection connection =
             new ControlConnection(1, new UUID(0, 1), Optional.empty(), () -> true, _ -> { }, domain, completions, true);
     private final WorkCompletion completion = new WorkCompletion();
