@@ -22,7 +22,8 @@ final class Watchdog implements AutoCloseable {
     /// An idle node syncs so often, to notice a disk that hangs.
     private static final int ROUNDS_PER_PROBE = 10;
     private static final int ELECTION_TIMEOUTS_PER_SCRUB = 20;
-    /// The pause after a scrub is also at least so many times as long as that took.
+    /// The pause after a scrub is also at least so many times as long as the shorter of the last two took. A single one may have
+    /// waited for class loading or a slow sync.
     private static final int SCRUB_PAUSES = 200;
 
     private final DataDirectory data;
@@ -56,9 +57,11 @@ final class Watchdog implements AutoCloseable {
         Thread.ofPlatform().daemon().name("leasehold-" + name + "-" + data.identity().node()).start(() -> {
             try {
                 long nanos = 0;
-                while (!closed.await(Math.max(pause.toNanos(), nanos * pausesPerRun), TimeUnit.NANOSECONDS)) {
+                long earlierNanos = 0;
+                while (!closed.await(Math.max(pause.toNanos(), Math.min(nanos, earlierNanos) * pausesPerRun), TimeUnit.NANOSECONDS)) {
                     long startNanos = clock.getAsLong();
                     step.run();
+                    earlierNanos = nanos;
                     nanos = clock.getAsLong() - startNanos;
                 }
             } catch (InterruptedException | IOException | RuntimeException | Error e) {
