@@ -41,7 +41,7 @@ final class DecodersTest {
     @Test
     void theFuzzerFindsNothingInAShortRun() {
         var out = new ByteArrayOutputStream();
-        FuzzMain fuzz = new FuzzMain(new PrintStream(out, true, StandardCharsets.UTF_8), Tier.of(400, FuzzMain.UNLIMITED));
+        FuzzMain fuzz = new FuzzMain(new PrintStream(out, true, StandardCharsets.UTF_8), Tier.of(2_000, FuzzMain.UNLIMITED));
         // A quick run ends after its inputs, a long one after its seconds.
         int status = new CommandLine(fuzz).execute("--seconds=" + Tier.of(600, 8), "--seed=" + Tier.of((int) Tier.QUICK_SEED, 0));
         assertThat(out.toString(StandardCharsets.UTF_8)).endsWith(", 0 broken promises\n");
