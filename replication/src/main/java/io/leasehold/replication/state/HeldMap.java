@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.NavigableSet;
 import java.util.TreeSet;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /// A map, or one partition of it.
@@ -35,7 +36,8 @@ final class HeldMap extends HeldTable {
     @Override
     void expire(Moment now) {
         for (int i = 0; i < EXPIRED_MAX && dueMicros() <= now.timeMicros; i++) {
-            set(expiries.getFirst().key.bytes(), null);
+            byte[] key = expiries.getFirst().key.bytes();
+            rows.update(key, row -> reindex(key, row, null));
         }
     }
 
@@ -49,48 +51,63 @@ final class HeldMap extends HeldTable {
     }
 
     private Answer edit(List<Edit> edits, Moment now) {
-        List<Answer.Outcome> outcomes = new ArrayList<>(edits.size());
-        long answerBytes = 0;
-        for (Edit edit : edits) {
-            byte[] row = live(edit.key(), now);
+        Editing editing = new Editing(edits, now);
+        for (int i = 0; i < edits.size() && editing.outcomes.size() == i; i++) {
+            rows.update(edits.get(i).key(), editing);
+        }
+        // Only a lack of room stops the first edit.
+        return editing.outcomes.isEmpty() && !edits.isEmpty() ? new Answer.Full() : new Answer.Edited(editing.outcomes);
+    }
+
+    /// Makes the next edit of a command. It adds no outcome if the command has to stop before that edit.
+    private final class Editing implements UnaryOperator<byte @Nullable []> {
+        private final List<Edit> edits;
+        private final Moment now;
+        final List<Answer.Outcome> outcomes;
+        private long answerBytes;
+
+        Editing(List<Edit> edits, Moment now) {
+            this.edits = edits;
+            this.now = now;
+            outcomes = new ArrayList<>(edits.size());
+        }
+
+        @Override
+        public byte @Nullable [] apply(byte @Nullable [] stored) {
+            Edit edit = edits.get(outcomes.size());
+            // An entry that is found expired is removed, so that no one-sided read returns it afterwards.
+            byte[] row = stored != null && Row.isDue(stored, now.timeMicros) ? reindex(edit.key(), stored, null) : stored;
             answerBytes += row != null && edit.wantsValue() ? row.length : 0;
             if (answerBytes > Operation.BATCH_BYTES && !outcomes.isEmpty()) {
-                break;
+                return row;
             }
-            boolean isMet = edit.isMetBy(row == null ? null : Row.value(row));
+            boolean isMet = edit.condition() == Edit.Condition.ALWAYS || edit.isMetBy(row == null ? null : Row.value(row));
+            byte[] next = row;
             if (isMet && edit.action() != Edit.Action.KEEP) {
-                byte[] next = edit.action() == Edit.Action.REMOVE ? null
+                next = edit.action() == Edit.Action.REMOVE ? null
                         : Row.of(edit.lifeMicros() == 0 ? 0 : now.timeMicros + edit.lifeMicros(), edit.value());
                 if (!now.reserve(Rows.bytesOf(edit.key(), next) - Rows.bytesOf(edit.key(), row))) {
-                    return outcomes.isEmpty() ? new Answer.Full() : new Answer.Edited(outcomes);
+                    return row;
                 }
-                set(edit.key(), next);
+                reindex(edit.key(), row, next);
             }
             outcomes.add(new Answer.Outcome(row != null, isMet, row != null && edit.wantsValue() ? Row.copyOfValue(row) : Edit.NOTHING));
+            return next;
         }
-        return new Answer.Edited(outcomes);
     }
 
-    /// An entry that is found expired is removed, so that no one-sided read returns it afterwards.
-    private byte @Nullable [] live(byte[] key, Moment now) {
-        byte[] row = rows.get(key);
-        if (row != null && Row.isDue(row, now.timeMicros)) {
-            set(key, null);
-            return null;
-        }
-        return row;
-    }
-
-    private void set(byte[] key, byte @Nullable [] row) {
-        byte[] old = rows.get(key);
+    /// Notes that `row` replaces `old`, and returns it.
+    private byte @Nullable [] reindex(byte[] key, byte @Nullable [] old, byte @Nullable [] row) {
         if (old != null) {
             count--;
-            expiries.remove(new Expiry(Row.expiryMicros(old), new Rows.Key(key)));
+            if (Row.expiryMicros(old) != 0) {
+                expiries.remove(new Expiry(Row.expiryMicros(old), new Rows.Key(key)));
+            }
         }
         if (row != null) {
             index(key, row);
         }
-        rows.set(key, row);
+        return row;
     }
 
     private void index(byte[] key, byte[] row) {

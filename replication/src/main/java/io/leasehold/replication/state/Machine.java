@@ -56,7 +56,7 @@ public final class Machine {
         }
         kept.forgetOld(now.timeMicros);
         contents.advance(now);
-        if (entry.items().stream().noneMatch(item -> item instanceof Entry.Piece piece && !piece.isFirst())) {
+        if (!pieces.isEmpty() && entry.items().stream().noneMatch(item -> item instanceof Entry.Piece piece && !piece.isFirst())) {
             pieces.clear();
         }
         List<Answer> answers = new ArrayList<>(entry.items().size());

@@ -19,9 +19,11 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/// The rows of one structure. It gathers the changes of an entry, and writes them to the table together. Only the applier changes it.
+/// The rows of one structure. It gathers the changes of an entry and writes them to the table together, unless the resident engine makes an
+/// [#update] at once. Only the applier changes it.
 final class Rows {
     /// What a row takes of the node besides its key and its bytes: the block's header and rounding, and its share of the index.
     private static final int OVERHEAD_BYTES = 96;
@@ -114,20 +116,72 @@ final class Rows {
         entry.hasChanged = true;
     }
 
+    /// Replaces the row of a key by what `change` makes of it. That runs once, returns its argument to keep the row, and must not use these
+    /// rows.
+    void update(byte[] key, UnaryOperator<byte @Nullable []> change) {
+        Update update = new Update(key, change);
+        // The table lacks what has been gathered.
+        if (touched.isEmpty() && tables.get(() -> table.tryUpdate(key, update))) {
+            grow(update.growthBytes);
+        } else {
+            byte[] old = get(key);
+            byte[] row = update.apply(old);
+            if (row != old) {
+                set(key, row);
+            }
+        }
+    }
+
+    /// Keeps the result of a change, since the attempt that has run it may fail to store it.
+    private final class Update implements UnaryOperator<byte @Nullable []> {
+        private final byte[] key;
+        private final UnaryOperator<byte @Nullable []> change;
+        private boolean hasRun;
+        private byte @Nullable [] row;
+        long growthBytes;
+
+        Update(byte[] key, UnaryOperator<byte @Nullable []> change) {
+            this.key = key;
+            this.change = change;
+        }
+
+        @Override
+        public byte @Nullable [] apply(byte @Nullable [] stored) {
+            if (!hasRun) {
+                hasRun = true;
+                row = change.apply(stored);
+                growthBytes = bytesOf(key, row) - bytesOf(key, stored);
+                if (row != stored) {
+                    keepForImage(key, stored);
+                }
+            }
+            return row;
+        }
+    }
+
+    private void keepForImage(byte[] key, byte @Nullable [] stored) {
+        Map<Key, byte[]> images = before;
+        if (images != null) {
+            images.putIfAbsent(new Key(key), Objects.requireNonNullElse(stored, ABSENT));
+        }
+    }
+
     private void grow(long bytes) {
-        storedBytes.addAndGet(bytes);
-        tables.noteGrowth(bytes);
+        if (bytes != 0) {
+            storedBytes.addAndGet(bytes);
+            tables.noteGrowth(bytes);
+        }
     }
 
     void flush() {
+        if (touched.isEmpty()) {
+            return;
+        }
         List<byte[]> keys = new ArrayList<>();
         List<byte @Nullable []> rows = new ArrayList<>();
-        Map<Key, byte[]> images = before;
         touched.forEach((key, entry) -> {
             if (entry.hasChanged) {
-                if (images != null) {
-                    images.putIfAbsent(key, Objects.requireNonNullElse(entry.stored, ABSENT));
-                }
+                keepForImage(key.bytes, entry.stored);
                 keys.add(key.bytes);
                 rows.add(entry.row);
             }

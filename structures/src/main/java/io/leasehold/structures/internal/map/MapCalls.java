@@ -1,5 +1,6 @@
 package io.leasehold.structures.internal.map;
 
+import io.leasehold.lease.internal.resident.Outlined;
 import io.leasehold.lease.internal.resident.ResidentCaller;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.internal.handle.CallLink;
@@ -46,6 +47,7 @@ final class MapCalls<K, V> {
     private static final int FULL_BYTES = ResidentCaller.REQUEST_BYTES_MAX - 4 * StructureCalls.ENTRY_BYTES_MAX;
     /// A call keeps three numbers for each operation: its index in the batch, and the lengths of its key and its value.
     private static final int PLAN_INTS = 3;
+    private static final ByteBuffer NO_MESSAGE = ByteBuffer.allocate(0);
 
     private final MapContext<K, V> context;
     private final Codec<K> keyCodec;
@@ -66,103 +68,137 @@ final class MapCalls<K, V> {
 
     /// Runs some, all or none of the changes from `from` to before `to`, after [#isReady]. Those with a result are done afterwards.
     void run(List<K> keys, List<Change<V>> changes, int from, int to) {
-        int[] plan = new int[PLAN_INTS * Math.min(to - from, link.hasEngine() ? OPERATIONS_MAX : MapDriver.BATCH_KEYS)];
         for (int next = from; next < to;) {
-            int planned = 0;
-            int bytes = 0;
-            boolean isUpdate = false;
-            for (; next < to && planned < plan.length && bytes < FULL_BYTES; next++) {
-                int more = plan(keys.get(next), changes.get(next), plan, planned);
-                if (more > 0) {
-                    plan[planned] = next;
-                    planned += PLAN_INTS;
-                    bytes += more;
-                    isUpdate |= changes.get(next).writes();
-                }
-            }
-            ByteBuffer results = planned == 0 ? null : link.call(encode(keys, changes, plan, planned, bytes, isUpdate), isUpdate);
+            next = new Call(keys, changes, next, to).make();
+        }
+    }
+
+    /// As many of the changes as fit one request. Each of its three passes takes a step for each operation.
+    private final class Call {
+        private final List<K> keys;
+        private final List<Change<V>> changes;
+        private final int to;
+        private final int[] plan;
+        /// The first change that is not in the plan, or that the node has not run.
+        private int next;
+        private int planned;
+        private int bytes;
+        private boolean isUpdate;
+        /// The place of the next operation in the plan.
+        private int at;
+        private @Nullable RuntimeException failure;
+        /// The request, and then the response.
+        private ByteBuffer message = NO_MESSAGE;
+
+        Call(List<K> keys, List<Change<V>> changes, int from, int to) {
+            this.keys = keys;
+            this.changes = changes;
+            this.to = to;
+            next = from;
+            plan = new int[PLAN_INTS * Math.min(to - from, link.hasEngine() ? OPERATIONS_MAX : MapDriver.BATCH_KEYS)];
+        }
+
+        /// Returns the index of the first change that is left for another call.
+        int make() {
+            Outlined.repeat(Call::planNext, this);
+            ByteBuffer results = planned == 0 ? null : link.call(encode(), isUpdate);
             if (results == null) {
-                return;
+                return to;
             }
-            int taken = take(changes, plan, planned, results);
-            if (taken == 0) {
+            getTime(results);
+            message = results;
+            at = 0;
+            Outlined.repeat(Call::takeNext, this);
+            if (failure != null) {
+                throw failure;
+            }
+            if (next == plan[0]) {
                 link.backOff();
-                return;
+                return to;
             }
-            next = taken < planned ? plan[taken] : next;
+            return next;
         }
-    }
 
-    /// Notes the lengths of an operation, and returns what it takes of a request; 0 if it is not to be called.
-    private int plan(K key, Change<V> change, int[] plan, int at) {
-        MemorySegment expected = change.expectedBytes();
-        if (change.isDone() || (change.kind().compares() && (expected == null || !link.hasEngine()))) {
-            return 0;
+        private boolean planNext() {
+            Change<V> change = changes.get(next);
+            int more = measure(keys.get(next), change);
+            if (more > 0) {
+                plan[planned] = next;
+                planned += PLAN_INTS;
+                bytes += more;
+                isUpdate |= change.writes();
+            }
+            return ++next < to && planned < plan.length && bytes < FULL_BYTES;
         }
-        MemorySegment stored = change.storedKey();
-        plan[at + 1] = stored != null ? (int) stored.byteSize() : keyCodec.encodedBytes(key);
-        plan[at + 2] = change.kind().hasValue() ? valueCodec.encodedBytes(change.value()) : 0;
-        long entryBytes = (long) plan[at + 1] + plan[at + 2];
-        long expectedBytes = expected == null ? 0 : Integer.BYTES + expected.byteSize();
-        return Math.min(plan[at + 1], plan[at + 2]) < 0 || Math.max(entryBytes, expectedBytes) > StructureCalls.ENTRY_BYTES_MAX ? 0
-                : (int) (OPERATION_BYTES + entryBytes + expectedBytes);
-    }
 
-    private ByteBuffer encode(List<K> keys, List<Change<V>> changes, int[] plan, int planned, int bytes, boolean isUpdate) {
-        ByteBuffer request = CallLink.newRequest(isUpdate, TIME_BYTES + 1 + bytes);
-        MemorySegment whole = MemorySegment.ofArray(StructureCalls.arrayOf(request));
-        int timeAt = request.position();
-        request.position(timeAt + TIME_BYTES).put((byte) (planned / PLAN_INTS));
-        for (int i = 0; i < planned; i += PLAN_INTS) {
-            Change<V> change = changes.get(plan[i]);
-            request.put((byte) KINDS.indexOf(change.kind())).putLong(change.lifeNanos());
+        /// Notes the lengths of an operation, and returns what it takes of a request; 0 if it is not to be called.
+        private int measure(K key, Change<V> change) {
+            MemorySegment expected = change.expectedBytes();
+            if (change.isDone() || (change.kind().compares() && (expected == null || !link.hasEngine()))) {
+                return 0;
+            }
             MemorySegment stored = change.storedKey();
-            MemorySegment key = StructureCalls.putRoom(request, whole, plan[i + 1]);
+            int keyBytes = stored != null ? (int) stored.byteSize() : keyCodec.encodedBytes(key);
+            int valueBytes = change.kind().hasValue() ? valueCodec.encodedBytes(change.value()) : 0;
+            plan[planned + 1] = keyBytes;
+            plan[planned + 2] = valueBytes;
+            long entryBytes = (long) keyBytes + valueBytes;
+            long expectedBytes = expected == null ? 0 : Integer.BYTES + expected.byteSize();
+            return Math.min(keyBytes, valueBytes) < 0 || Math.max(entryBytes, expectedBytes) > StructureCalls.ENTRY_BYTES_MAX ? 0
+                    : (int) (OPERATION_BYTES + entryBytes + expectedBytes);
+        }
+
+        private ByteBuffer encode() {
+            message = CallLink.newRequest(isUpdate, TIME_BYTES + 1 + bytes);
+            int timeAt = message.position();
+            message.position(timeAt + TIME_BYTES).put((byte) (planned / PLAN_INTS));
+            Outlined.repeat(Call::encodeNext, this);
+            return putTime(message.position(timeAt));
+        }
+
+        private boolean encodeNext() {
+            Change<V> change = changes.get(plan[at]);
+            MemorySegment whole = MemorySegment.ofArray(StructureCalls.arrayOf(message));
+            message.put((byte) KINDS.indexOf(change.kind())).putLong(change.lifeNanos());
+            MemorySegment stored = change.storedKey();
+            MemorySegment key = StructureCalls.putRoom(message, whole, plan[at + 1]);
             if (stored != null) {
                 key.copyFrom(stored);
             } else {
-                keyCodec.encode(keys.get(plan[i]), key);
+                keyCodec.encode(keys.get(plan[at]), key);
             }
             if (change.kind().hasValue()) {
-                valueCodec.encode(change.value(), StructureCalls.putRoom(request, whole, plan[i + 2]));
+                valueCodec.encode(change.value(), StructureCalls.putRoom(message, whole, plan[at + 2]));
                 if (change.lifeNanos() != 0) {
                     // The handle's janitor has to know, also if the response is lost.
                     context.expiry().note();
                 }
             } else {
-                request.putInt(0);
+                message.putInt(0);
             }
             MemorySegment expected = change.expectedBytes();
             if (expected != null) {
-                StructureCalls.putRoom(request, whole, (int) expected.byteSize()).copyFrom(expected);
+                StructureCalls.putRoom(message, whole, (int) expected.byteSize()).copyFrom(expected);
             }
+            at += PLAN_INTS;
+            return at < planned;
         }
-        putTime(request.position(timeAt));
-        return request;
-    }
 
-    /// Returns how much of the plan the node has run, up to the first operation that it has not.
-    private int take(List<Change<V>> changes, int[] plan, int planned, ByteBuffer results) {
-        getTime(results);
-        RuntimeException failure = null;
-        int taken = planned;
-        for (int i = 0; i < planned; i += PLAN_INTS) {
-            byte outcome = results.get();
-            int length = StructureCalls.skipBytes(results.position(results.position() + LOCATION_BYTES));
+        private boolean takeNext() {
+            byte outcome = message.get();
+            int length = StructureCalls.skipBytes(message.position(message.position() + LOCATION_BYTES));
             try {
                 if (outcome == NOT_RUN) {
-                    taken = Math.min(taken, i);
+                    next = Math.min(next, plan[at]);
                 } else {
-                    conclude(changes.get(plan[i]), outcome, results, length);
+                    conclude(changes.get(plan[at]), outcome, message, length);
                 }
             } catch (RuntimeException e) {
                 failure = MapDriver.joined(failure, e);
             }
+            at += PLAN_INTS;
+            return at < planned;
         }
-        if (failure != null) {
-            throw failure;
-        }
-        return taken;
     }
 
     private static void conclude(Change<?> change, byte outcome, ByteBuffer results, int length) {

@@ -4,6 +4,7 @@ import com.google.common.collect.Lists;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.OutcomeUnknownException;
+import io.leasehold.lease.internal.resident.Outlined;
 import io.leasehold.structures.internal.handle.CallLink;
 import io.leasehold.structures.internal.map.resize.Resizer;
 import io.leasehold.structures.internal.map.state.MapContext;
@@ -87,7 +88,12 @@ public final class MapDriver<K, V> {
             return false;
         }
         calls.run(keys, changes, first, end);
-        return changes.subList(first, end).stream().allMatch(Change::isDone);
+        for (int i = first; i < end; i++) {
+            if (!changes.get(i).isDone()) {
+                return false;
+            }
+        }
+        return true;
     }
 
     /// The value of an entry, if there is one.
@@ -384,10 +390,7 @@ public final class MapDriver<K, V> {
             start(newName, this);
             add(key, intent);
             open();
-            boolean more = true;
-            while (more) {
-                more = advance(false);
-            }
+            Outlined.repeat(run -> run.advance(false), this);
         }
 
         private Access access() {

@@ -2,6 +2,7 @@ package io.leasehold.structures.internal.map;
 
 import io.leasehold.lease.internal.resident.Declined;
 import io.leasehold.lease.internal.resident.GrowingBuffer;
+import io.leasehold.lease.internal.resident.Outlined;
 import io.leasehold.lease.internal.resident.ResidentMemory;
 import io.leasehold.structures.internal.handle.Service;
 import io.leasehold.structures.internal.handle.StructureCalls;
@@ -18,9 +19,16 @@ public final class MapService implements Service {
     private static final int ATTEMPTS_MAX = 48;
     /// The operations behind so many bytes of results are not run.
     private static final int RESULTS_BYTES_MAX = 256 << 10;
+    /// Between calls these stand for the buffers of a stream, which may end.
+    private static final ByteBuffer NO_OPERATIONS = ByteBuffer.allocate(0);
+    private static final GrowingBuffer NO_RESULTS = new GrowingBuffer(0);
 
     private final ResidentMemory memory;
     private final ResidentMap map;
+    // The call at hand.
+    private ByteBuffer operations = NO_OPERATIONS;
+    private boolean mayWrite;
+    private GrowingBuffer results = NO_RESULTS;
     // The time of the call. It is the call's own, so a client with a wrong one changes nothing for the others.
     private boolean isTimed;
     private long nowNanos;
@@ -44,6 +52,18 @@ public final class MapService implements Service {
 
     @Override
     public void serve(ByteBuffer operations, boolean mayWrite, GrowingBuffer results) {
+        this.operations = operations;
+        this.mayWrite = mayWrite;
+        this.results = results;
+        try {
+            serve();
+        } finally {
+            this.operations = NO_OPERATIONS;
+            this.results = NO_RESULTS;
+        }
+    }
+
+    private void serve() {
         isTimed = operations.get() != 0;
         long clientNanos = operations.getLong();
         nowNanos = 0;
@@ -55,9 +75,9 @@ public final class MapService implements Service {
         results.room(MapCalls.TIME_BYTES).position(start + MapCalls.TIME_BYTES);
         int count = Byte.toUnsignedInt(operations.get());
         if (count == MapCalls.EXPIRE) {
-            expire(operations.getInt(), mayWrite, results);
+            expire(operations.getInt());
         } else {
-            runAll(operations, count, mayWrite, results);
+            runAll(count);
         }
         results.bytes().put(start, (byte) (isTimed ? 1 : 0)).putLong(start + 1, nowNanos);
     }
@@ -74,7 +94,7 @@ public final class MapService implements Service {
         return expiry != 0 && now() - expiry >= 0;
     }
 
-    private void expire(int suffix, boolean mayWrite, GrowingBuffer results) {
+    private void expire(int suffix) {
         if (!mayWrite) {
             throw new Declined("a query must not write");
         }
@@ -83,22 +103,20 @@ public final class MapService implements Service {
         map.mergeNowAndThen();
     }
 
-    private void runAll(ByteBuffer operations, int count, boolean mayWrite, GrowingBuffer results) {
+    private void runAll(int count) {
         int first = operations.position();
         // No operation runs unless all are well-formed.
-        for (int i = 0; i < count; i++) {
-            parse(operations, mayWrite);
+        for (int i = 0; count > 1 && i < count; i++) {
+            parseNext();
         }
         operations.position(first);
         int start = results.bytes().position();
         int done = 0;
         try {
             for (; done < count && results.bytes().position() - start < RESULTS_BYTES_MAX; done++) {
-                memory.pause();
-                parse(operations, mayWrite);
-                run(StructureCalls.arrayOf(operations), results);
-                if (mayWrite) {
-                    map.mergeNowAndThen();
+                parseNext();
+                if (!Outlined.test(MapService::tryRun, this)) {
+                    throw new Declined("other clients keep changing the entry");
                 }
             }
         } catch (Declined e) {
@@ -111,10 +129,16 @@ public final class MapService implements Service {
         }
     }
 
-    private void parse(ByteBuffer operations, boolean mayWrite) {
+    private void parseNext() {
+        if (!Outlined.test(MapService::parse, this)) {
+            throw new Declined("an operation must be of a known kind, must not write in a query, and must have a short entry");
+        }
+    }
+
+    private boolean parse() {
         int code = operations.get();
         if (code < 0 || code >= MapCalls.KINDS.size()) {
-            throw new Declined("the operation is of no kind");
+            return false;
         }
         kind = MapCalls.KINDS.get(code);
         lifeNanos = operations.getLong();
@@ -124,12 +148,12 @@ public final class MapService implements Service {
         valueAt = operations.position() - valueBytes;
         expectedBytes = kind.compares() ? StructureCalls.skipBytes(operations) : 0;
         expectedAt = operations.position() - expectedBytes;
-        if ((kind.writes() && !mayWrite) || keyBytes + valueBytes > StructureCalls.ENTRY_BYTES_MAX) {
-            throw new Declined("a query must not write, and an entry must be short");
-        }
+        return (mayWrite || !kind.writes()) && keyBytes + valueBytes <= StructureCalls.ENTRY_BYTES_MAX;
     }
 
-    private void run(byte[] source, GrowingBuffer results) {
+    private boolean tryRun() {
+        memory.pause();
+        byte[] source = StructureCalls.arrayOf(operations);
         map.key(source, keyAt, keyBytes);
         if (kind.hasValue()) {
             map.value(source, valueAt, valueBytes, lifeNanos == 0 ? 0 : now() + lifeNanos == 0 ? 1 : now() + lifeNanos);
@@ -144,18 +168,21 @@ public final class MapService implements Service {
             Intent.Action action = differs ? Intent.Action.KEEP : kind.action(entry != null);
             if (action == Intent.Action.KEEP || (action == Intent.Action.WRITE ? map.tryStore() : map.tryRemove())) {
                 int blockBytes = action == Intent.Action.WRITE ? KeyValueBlock.bytes(keyBytes, valueBytes) : bytesOf(entry);
-                report(entry, differs, blockBytes, results);
-                return;
+                report(entry, differs, blockBytes);
+                if (mayWrite) {
+                    map.mergeNowAndThen();
+                }
+                return true;
             }
         }
-        throw new Declined("other clients keep changing the entry");
+        return false;
     }
 
     private static int bytesOf(@Nullable BlockBuffer entry) {
         return entry == null ? 0 : entry.blockBytes();
     }
 
-    private void report(@Nullable BlockBuffer entry, boolean differs, int blockBytes, GrowingBuffer results) {
+    private void report(@Nullable BlockBuffer entry, boolean differs, int blockBytes) {
         BlockBuffer returned = kind.readsValue() && (differs || !kind.compares()) ? entry : null;
         int previousBytes = returned == null ? 0 : returned.valueBytes();
         long word = blockBytes == 0 ? 0 : map.word();

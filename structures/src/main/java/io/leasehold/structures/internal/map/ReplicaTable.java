@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.util.BitSet;
 import java.util.List;
 import java.util.OptionalInt;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /// The map of bytes in which one node keeps its copy of a replicated structure. The node's applier writes it, and clients read it.
@@ -61,6 +62,12 @@ public final class ReplicaTable implements AutoCloseable {
 
     public byte @Nullable [] get(byte[] key) {
         return resident != null && resident.tryGet(key) ? resident.found() : handle.call(false, map -> map.driver().get(key));
+    }
+
+    /// Replaces the row of `key` by what `change` makes of it, if the resident engine does that by itself. `change` returns its argument to
+    /// keep the row. It may have run even if the result is false.
+    public boolean tryUpdate(byte[] key, UnaryOperator<byte @Nullable []> change) {
+        return resident != null && resident.tryUpdate(key, change);
     }
 
     /// The row of each key, or `null`.

@@ -12,6 +12,7 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /// The applier's way to a [ReplicaTable] on the software fabric: its own thread runs the resident engine, without a call. Each method may
@@ -25,8 +26,6 @@ final class ResidentRows {
     /// The node makes a new view of the heap whenever its engine has been idle.
     private @Nullable ResidentMemory memory;
     private @Nullable ResidentMap map;
-    private final Consumer<ResidentMemory> lookUp = this::lookUp;
-    private byte[] wanted = {};
     private byte @Nullable [] found;
     private int done;
 
@@ -57,19 +56,29 @@ final class ResidentRows {
 
     /// Reads the row of `key`, and returns whether [#found()] has the result.
     boolean tryGet(byte[] key) {
-        wanted = key;
-        return visit(lookUp);
+        return visit(view -> lookUp(view, key));
     }
 
-    private void lookUp(ResidentMemory view) {
+    private void lookUp(ResidentMemory view, byte[] key) {
         ResidentMap rows = mapIn(view);
-        rows.key(wanted, 0, wanted.length);
+        rows.key(key, 0, key.length);
         BlockBuffer block = rows.find(true);
         found = block == null ? null : block.copyOfValue();
     }
 
     byte @Nullable [] found() {
         return found;
+    }
+
+    /// Replaces the row of `key` by what `change` makes of it, with one lookup. Returns false if it has left the row as it was instead,
+    /// whether or not `change` has run.
+    boolean tryUpdate(byte[] key, UnaryOperator<byte @Nullable []> change) {
+        done = 0;
+        return visit(view -> {
+            lookUp(view, key);
+            byte[] row = change.apply(found);
+            done = row == found || store(mapIn(view), key, row) ? 1 : 0;
+        }) && done == 1;
     }
 
     /// Stores each row under its key, or removes the key if the row is `null`.
@@ -79,34 +88,38 @@ final class ResidentRows {
     int setAll(List<byte[]> keys, List<? extends byte @Nullable []> rows, @Nullable BitSet present) {
         done = 0;
         boolean _ = visit(view -> {
-            while (done < keys.size() && set(mapIn(view), keys.get(done), rows.get(done), present)) {
-                done++;
+            ResidentMap table = mapIn(view);
+            for (; done < keys.size(); done++) {
                 view.pause();
+                byte[] key = keys.get(done);
+                table.key(key, 0, key.length);
+                if (table.find(false) != null && present != null) {
+                    present.set(done);
+                } else if (!store(table, key, rows.get(done))) {
+                    return;
+                }
             }
         });
         return done;
     }
 
-    private boolean set(ResidentMap rows, byte[] key, byte @Nullable [] row, @Nullable BitSet present) {
-        if (row != null && key.length + row.length > StructureCalls.ENTRY_BYTES_MAX) {
-            return false;
-        }
-        rows.key(key, 0, key.length);
+    /// Changes the key that `table` has just looked up.
+    private static boolean store(ResidentMap table, byte[] key, byte @Nullable [] row) {
         if (row == null) {
-            boolean isGone = rows.find(false) == null || rows.tryRemove();
-            rows.mergeNowAndThen();
+            boolean isGone = table.tryRemove();
+            table.mergeNowAndThen();
             return isGone;
         }
-        rows.value(row, 0, row.length, 0);
+        if (key.length + row.length > StructureCalls.ENTRY_BYTES_MAX) {
+            return false;
+        }
+        table.value(row, 0, row.length, 0);
         for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
-            rows.reserve();
-            if (rows.find(false) != null && present != null) {
-                present.set(done);
+            if (table.hasMemory() && table.tryStore()) {
                 return true;
             }
-            if (rows.tryStore()) {
-                return true;
-            }
+            table.reserve();
+            table.find(false);
         }
         return false;
     }

@@ -5,6 +5,7 @@ import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.internal.client.control.SessionState;
 import io.leasehold.lease.internal.client.control.WaitPolicy;
+import io.leasehold.lease.internal.resident.Outlined;
 import io.leasehold.rdma.internal.stream.ByteStream;
 import java.io.IOException;
 import java.net.ProtocolException;
@@ -13,6 +14,7 @@ import java.nio.channels.ClosedChannelException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
@@ -55,7 +57,7 @@ final class CallStream {
     private long heardNanos;
     private long roundTripNanosMin = Long.MAX_VALUE;
 
-    private static final class Call {
+    private final class Call {
         final Thread caller = Thread.currentThread();
         final long allocation;
         final byte[] request;
@@ -69,6 +71,14 @@ final class CallStream {
         Call(long allocation, byte[] request) {
             this.allocation = allocation;
             this.request = request;
+        }
+
+        /// Returns whether it has a response.
+        boolean make() {
+            if (enqueue(this) || follow(this)) {
+                lead(this);
+            }
+            return response != null;
         }
     }
 
@@ -90,20 +100,19 @@ final class CallStream {
     /// Makes a call and waits for its response. It keeps the interrupt status.
     byte[] call(long allocation, byte[] request, boolean isUpdate) {
         Call call = new Call(allocation, request);
-        boolean leads;
-        synchronized (this) {
-            unsent.add(call);
-            started++;
-            leads = !hasLeader;
-            hasLeader = true;
-        }
-        if (leads || follow(call)) {
-            lead(call);
-        }
-        if (call.response == null) {
+        if (!Outlined.test(Call::make, call)) {
             throw failureOf(call, isUpdate);
         }
-        return call.response;
+        return Objects.requireNonNull(call.response);
+    }
+
+    /// Returns whether the caller has to lead.
+    private synchronized boolean enqueue(Call call) {
+        unsent.add(call);
+        started++;
+        boolean leads = !hasLeader;
+        hasLeader = true;
+        return leads;
     }
 
     /// Returns whether the caller has to lead.
@@ -228,7 +237,7 @@ final class CallStream {
                 break;
             }
             await(now);
-            hasReceived = now.receive();
+            hasReceived = Outlined.test(StreamLine::receive, now);
         }
         if (isTimed && heardNanos - startNanos < roundTripNanosMin) {
             roundTripNanosMin = heardNanos - startNanos;
@@ -244,7 +253,7 @@ final class CallStream {
             boolean hasMore;
             do {
                 hasMore = fill(now);
-                hasWritten |= now.send();
+                hasWritten |= Outlined.test(StreamLine::send, now);
             } while (hasMore && !now.hasUnsent());
             return hasWritten;
         } finally {
@@ -266,7 +275,7 @@ final class CallStream {
 
     private boolean poll(StreamLine now) {
         try {
-            return now.receive();
+            return Outlined.test(StreamLine::receive, now);
         } catch (IOException e) {
             pollFailure = e;
             return true;

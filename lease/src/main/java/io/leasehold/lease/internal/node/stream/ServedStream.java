@@ -3,6 +3,7 @@ package io.leasehold.lease.internal.node.stream;
 import io.leasehold.lease.internal.node.call.Tenant;
 import io.leasehold.lease.internal.protocol.StreamFrames;
 import io.leasehold.lease.internal.resident.GrowingBuffer;
+import io.leasehold.lease.internal.resident.Outlined;
 import io.leasehold.rdma.internal.stream.ByteStream;
 import java.io.IOException;
 import java.net.ProtocolException;
@@ -49,12 +50,12 @@ final class ServedStream {
 
     /// Returns whether it has done anything.
     boolean turn() throws IOException {
-        boolean hasWritten = write();
-        if (isWriting() || awaitsAdmission || (!hasRequest && !read())) {
+        boolean hasWritten = isWriting() && Outlined.test(ServedStream::write, this);
+        if (isWriting() || awaitsAdmission || (!hasRequest && !Outlined.test(ServedStream::read, this))) {
             return hasWritten;
         }
         serveRequests();
-        write();
+        boolean _ = isWriting() && Outlined.test(ServedStream::write, this);
         return true;
     }
 
@@ -80,8 +81,8 @@ final class ServedStream {
             } else if (served > 1 && clock.getAsLong() - firstNanos > TURN_NANOS) {
                 break;
             }
-            long allocation = requests.getLong(start + Integer.BYTES);
-            boolean isServed = serve(allocation, requests.position(start + StreamFrames.REQUEST_HEADER_BYTES).limit(start + frameBytes));
+            requests.position(start + Integer.BYTES).limit(start + frameBytes);
+            boolean isServed = Outlined.test(ServedStream::serve, this);
             requests.limit(end);
             if (!isServed) {
                 break;
@@ -103,8 +104,10 @@ final class ServedStream {
         return StreamFrames.REQUEST_HEADER_BYTES + length;
     }
 
-    /// Returns false if the request has to wait for the control thread.
-    private boolean serve(long allocation, ByteBuffer request) {
+    /// Serves what is left of a frame behind its length, and returns false if that has to wait for the control thread.
+    private boolean serve() {
+        ByteBuffer request = in.bytes();
+        long allocation = request.getLong();
         int start = out.bytes().position();
         out.room(StreamFrames.RESPONSE_HEADER_BYTES).putInt(0);
         if (!tenant.serve(allocation, request, true, out) && !isDecided) {
@@ -124,9 +127,6 @@ final class ServedStream {
     }
 
     private boolean write() throws IOException {
-        if (!isWriting()) {
-            return false;
-        }
         int count = stream.write(out.bytes().flip());
         out.bytes().compact();
         return count > 0;

@@ -4,6 +4,7 @@ import com.dynatrace.hash4j.hashing.Hasher64;
 import com.dynatrace.hash4j.hashing.Hashing;
 import io.leasehold.lease.HeapKind;
 import io.leasehold.lease.internal.resident.Declined;
+import io.leasehold.lease.internal.resident.Outlined;
 import io.leasehold.lease.internal.resident.ResidentMemory;
 import io.leasehold.structures.internal.map.layout.BlockBuffer;
 import io.leasehold.structures.internal.map.layout.BucketPair;
@@ -46,6 +47,7 @@ public final class ResidentMap {
     private int keyAt;
     private int keyBytes;
     private long hash;
+    private boolean wantsValue;
     private long subtable;
     /// The index of the key's slot in the pair, and the word that it holds.
     private int index;
@@ -88,13 +90,23 @@ public final class ResidentMap {
         made.seal(firstWord, hash, expiry);
     }
 
+    /// Whether the memory for the value is at hand.
+    public boolean hasMemory() {
+        return memory.has(HeapKind.DATA, made.blockBytes());
+    }
+
     /// Has the memory for the value at hand. It comes before [#find], because it may wait.
     public void reserve() {
         memory.reserve(HeapKind.DATA, made.blockBytes());
     }
 
     /// Returns the block of the key's entry, which may have expired, or `null`.
-    public @Nullable BlockBuffer find(boolean readsValue) {
+    public @Nullable BlockBuffer find(boolean withValue) {
+        wantsValue = withValue;
+        return Outlined.test(ResidentMap::lookUp, this) ? found : null;
+    }
+
+    private boolean lookUp() {
         subtable = MapRoot.entrySubtable(directory.entry(hash));
         for (int hops = 0; !readPair(); hops++) {
             if (hops == HashBits.DEPTH_MAX || pair.state(hash) != BucketPair.State.MOVED) {
@@ -102,9 +114,9 @@ public final class ResidentMap {
             }
             subtable = HeaderWord.next(pair.movedHeader(), hash, root.shape().bytes());
         }
-        index = search(NONE, readsValue);
+        index = search(NONE, wantsValue);
         word = index == NONE ? 0 : pair.word(index);
-        return index == NONE ? null : found;
+        return index != NONE;
     }
 
     private boolean readPair() {
@@ -155,9 +167,10 @@ public final class ResidentMap {
 
     /// Stores the value, in place of the entry that was found or as a new one.
     public boolean tryStore() {
-        if (index == NONE) {
-            return tryInsert();
-        }
+        return Outlined.test(index == NONE ? ResidentMap::tryInsert : ResidentMap::tryReplace, this);
+    }
+
+    private boolean tryReplace() {
         requireThawed(word);
         long block = writeBlock();
         long replaced = word;
@@ -219,8 +232,11 @@ public final class ResidentMap {
         }
     }
 
-    /// Removes the entry that was found.
+    /// Removes the entry that was found, if any.
     public boolean tryRemove() {
+        if (index == NONE) {
+            return true;
+        }
         requireThawed(word);
         if (!remove(pair.address(index), word)) {
             return false;
