@@ -37,8 +37,8 @@ import io.leasehold.lease.internal.time.SystemClock;
 import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.RdmaDevice;
 import io.leasehold.rdma.RdmaException;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -48,6 +48,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The parts of a session and its life: connecting, signs of life, recovery of the control connection, the end.
@@ -96,7 +97,8 @@ final class SessionCore {
     private Welcome welcome = new Welcome(0, 0, 0, 0, 0, 0, 0, 0, false, LeaseBacking.WINDOW, 0);
     private @Nullable Lease wordRow;
     private long earlierRoundTrips;
-    private final List<Future<?>> ticking = new ArrayList<>();
+    private @Nullable Future<?> ticking;
+    private volatile @Nullable Future<?> beating;
 
     private SessionCore(ResumableSession resumable, RdmaDevice device, boolean ownsDevice, EndpointAddress node, SessionOptions options,
             UUID id) {
@@ -107,13 +109,12 @@ final class SessionCore {
         timeoutNanos = SystemClock.nanosOf(options.requestTimeout());
         state = new SessionState(node);
         clock = new ClusterClock(options.clock(), options.drift());
-        connector = new Connector(device, ownsDevice, node, id, options,
-                SingleOperations.scratchBytes(options.depth(), options.scratchBytes()));
+        connector = new Connector(device, ownsDevice, node, id, options, SingleOperations.firstScratchBytes(device, options));
         control = new ControlChannel(connector, state, clock, callbacks);
         calls = new SessionCalls(connector, state, callbacks, this::deadline);
         path = new ChainPath(connector.dataCompletions(), callbacks, state);
         failure = new ChainFailure(state);
-        operations = new SingleOperations(path, state, failure, callbacks, connector.scratch(), options.depth(), timeoutNanos);
+        operations = new SingleOperations(path, state, failure, callbacks, connector, options, timeoutNanos);
         batches = new BatchPool(connector, path, state, options.depth());
         leases = new LeaseTable(this);
         departures = new Departures(control, this::deadline);
@@ -158,13 +159,13 @@ final class SessionCore {
         long period = Math.max(BEAT_MIN_NANOS, share);
         // The node counts from now on, and on a busy machine it takes longer than its patience to connect the data queue pairs.
         HeartbeatPace pace = new HeartbeatPace(period, Math.min(timeoutNanos, welcome.sessionTermNanos()) / BEATS_PER_TERM);
-        ticking.add(SessionTimer.beat(period, () -> beat(pace)));
+        beatLater(pace);
         wordRow = new Lease(this, welcome.wordRowAddress(), (long) welcome.words() * Long.BYTES, Set.of(AccessRight.ATOMIC), 0);
         recovery.start(deadlineNanos);
         for (int i = 0; i < CLOCK_EXCHANGES; i++) {
             exchangeClocks(deadlineNanos);
         }
-        ticking.add(SessionTimer.every(period, this::tick));
+        ticking = SessionTimer.every(period, this::tick);
     }
 
     /// What introduces the session on each of its control queue pairs; names the node that made it, once that is known.
@@ -184,6 +185,18 @@ final class SessionCore {
         } else if (reply instanceof Notices received) {
             learnClock(call, received.beat());
             notices.deliver(received);
+        }
+    }
+
+    private void beatLater(HeartbeatPace pace) {
+        if (!closing.get()) {
+            beating = SessionTimer.beat(pace.delayNanos(clock.hasExchanged() ? clock.middleNodeNanos() : 0), () -> {
+                try {
+                    beat(pace);
+                } finally {
+                    beatLater(pace);
+                }
+            });
         }
     }
 
@@ -233,7 +246,7 @@ final class SessionCore {
             return;
         }
         boolean reachable = state.end(End.CLOSED, "closed by its owner", null) || state.isIdle();
-        ticking.forEach(timer -> timer.cancel(false));
+        Stream.of(ticking, beating).filter(Objects::nonNull).forEach(timer -> timer.cancel(false));
         calls.close();
         leases.close(Loss.SESSION_CLOSED);
         path.close();

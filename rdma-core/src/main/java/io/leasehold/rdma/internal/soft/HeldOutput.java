@@ -1,7 +1,7 @@
 package io.leasehold.rdma.internal.soft;
 
-/// What a [TcpWire] has left in its output so that one write carries more. The wire's thread writes it before it sleeps. Callers hold
-/// the send lock, except to ask what is held.
+/// What a [TcpWire] has left in its output so that one write carries more. The wire's thread writes it before it sleeps, and a
+/// [WireLoop] soon after. Callers hold the send lock, except to ask what is held.
 ///
 /// Requests are held while earlier ones are in flight and that thread is awake, so concurrent posters share a write. The acknowledgement
 /// of a SEND waits for the reply that usually follows, as TCP's delayed ACK does.

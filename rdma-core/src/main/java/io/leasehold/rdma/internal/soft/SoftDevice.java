@@ -25,6 +25,7 @@ import io.leasehold.rdma.internal.NicClock;
 import io.leasehold.rdma.internal.stream.ByteStream;
 import io.leasehold.rdma.internal.stream.SoftwareDevice;
 import java.io.IOException;
+import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.channels.ClosedChannelException;
 import java.security.SecureRandom;
@@ -497,6 +498,16 @@ final class SoftDevice implements RdmaDevice, SoftwareDevice {
     @Override
     public void shareThread(QueuePair queuePair) {
         ownQueuePair(queuePair).queues().sharesThread = true;
+    }
+
+    @Override
+    public void pingRarely(QueuePair queuePair) {
+        ownQueuePair(queuePair).queues().pingsRarely = true;
+    }
+
+    @Override
+    public MemorySegment allocateSparse(long bytes, Arena arena) {
+        return Calloc.allocate(bytes, arena);
     }
 
     /// The loop for another connection. There is one for each core at most.

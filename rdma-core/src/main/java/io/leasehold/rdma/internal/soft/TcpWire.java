@@ -35,6 +35,7 @@ final class TcpWire implements RemoteWire {
     private static final System.Logger LOG = System.getLogger(TcpWire.class.getName());
     /// How long a silent connection lives at least.
     private static final long SILENCE_MIN_NANOS = 3_000_000_000L;
+    private static final long RARE_SILENCE_MIN_NANOS = 30_000_000_000L;
     /// Silence for so many pings means that the peer is gone.
     private static final int PINGS = 3;
     /// How long an ended connection waits for the peer to read the last answers and to close its end.
@@ -65,6 +66,8 @@ final class TcpWire implements RemoteWire {
     private final FrameResponder responder;
     private final WireLifeCycle life;
     private final long silenceNanos;
+    /// How long the peer may leave output unread.
+    private final long stallNanos;
     private final long tickNanos;
 
     /// Whose holder reads; taken before the send lock. Posters do not need it, and looking whether something has come takes a system
@@ -112,8 +115,9 @@ final class TcpWire implements RemoteWire {
         this.own = own;
         this.channel = channel;
         long responseNanos = NicClock.nanosOf(own.options().responseTimeout());
-        silenceNanos = Math.max(SILENCE_MIN_NANOS, PINGS * responseNanos);
-        tickNanos = Math.min(responseNanos / 4, silenceNanos / (2 * PINGS));
+        stallNanos = Math.max(SILENCE_MIN_NANOS, PINGS * responseNanos);
+        silenceNanos = own.pingsRarely ? Math.max(RARE_SILENCE_MIN_NANOS, stallNanos) : stallNanos;
+        tickNanos = Math.min(responseNanos / 4, stallNanos / (2 * PINGS));
         requester = new FrameRequester(own, output);
         responder = new FrameResponder(own, output);
         output.putOpening(opening);
@@ -178,7 +182,7 @@ final class TcpWire implements RemoteWire {
     }
 
     /// Writes what is held. The caller holds no send lock.
-    private void flushHeld() {
+    void flushHeld() {
         own.sendLock().lock();
         try {
             held.expire();
@@ -415,19 +419,21 @@ final class TcpWire implements RemoteWire {
         return comes;
     }
 
-    /// Returns whether the wire needs no turn until it is selected or woken.
+    /// Returns whether the wire needs no turn until it is selected or woken. It may still [hold an acknowledgement][#isHolding()].
     ///
-    /// @param mayHold whether an acknowledgement may go on waiting for a reply
-    boolean tryRest(SelectionKey watched, boolean mayHold) {
-        if (!held.isEmpty()) {
-            if (mayHold) {
-                return false;
-            }
-            flushHeld();
+    /// @param staysToHold whether a wire that holds something stays awake, so that posters leave their writes to the loop
+    boolean tryRest(SelectionKey watched, boolean staysToHold) {
+        if (staysToHold && !held.isEmpty()) {
+            return false;
         }
         showInterest(watched, writesWanted);
         asleep = true;
-        return life.isIdle() && held.isEmpty() && !TlsChannel.hasBufferedInput(channel);
+        return life.isIdle() && !held.hasRequests() && !TlsChannel.hasBufferedInput(channel);
+    }
+
+    /// Whether the loop has to call [#flushHeld()] soon, unless a reply comes first.
+    boolean isHolding() {
+        return !held.isEmpty();
     }
 
     // ---- the thread again
@@ -624,7 +630,7 @@ final class TcpWire implements RemoteWire {
         }
         own.sendLock().lock();
         try {
-            if (!output.isEmpty() && now - output.flushedNanos() > silenceNanos) {
+            if (!output.isEmpty() && now - output.flushedNanos() > stallNanos) {
                 throw new IOException("the peer has read nothing for " + (now - output.flushedNanos()) / 1_000_000 + " ms");
             }
             if (now - heardNanos > silenceNanos / PINGS && now - pingedNanos > silenceNanos / PINGS

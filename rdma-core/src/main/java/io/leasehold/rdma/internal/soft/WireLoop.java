@@ -8,6 +8,7 @@ import java.nio.channels.SelectableChannel;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -28,6 +29,8 @@ final class WireLoop {
     private static final long TICK_NANOS = 200_000_000;
     /// Input within this time of the last counts as a stream of requests.
     private static final long DENSE_NANOS = 1_000_000;
+    /// An acknowledgement waits for a reply to carry it for at least so long, and less than twice as long.
+    private static final long HOLD_MILLIS = 2;
     private static final long PATIENCE_STEP_NANOS = 2_000;
     private static final long PATIENCE_MAX_NANOS = 200_000;
 
@@ -39,6 +42,8 @@ final class WireLoop {
     // Only the thread uses the rest.
     private final Set<Seat> seats = new HashSet<>();
     private final List<Seat> awake = new ArrayList<>();
+    /// Those that went to rest with an acknowledgement, the earliest first.
+    private final Queue<Seat> holding = new ArrayDeque<>();
     private final Consumer<SelectionKey> onSelected = this::selected;
     private final Yielding yielding = new Yielding();
     private long pollsUntilNanos = NicClock.nanos();
@@ -57,7 +62,9 @@ final class WireLoop {
         private boolean hasLeft;
         private boolean isAwake;
         private boolean isSelected;
+        private boolean isHolding;
         private long inputNanos = NicClock.nanos();
+        private long heldNanos;
         private long patienceNanos;
 
         private Seat(TcpWire wire, SelectableChannel channel) {
@@ -136,13 +143,14 @@ final class WireLoop {
         }
         boolean polls = NicClock.nanos() - pollsUntilNanos < 0 && (hadInput || yielding.tryYield());
         rest(polls, nowNanos);
+        releaseHeld(nowNanos);
         if (polls || !awake.isEmpty()) {
             selector.selectNow(onSelected);
             return;
         }
         isSelecting = true;
         if (woken.isEmpty() && !isClosed) {
-            selector.select(onSelected, seats.isEmpty() ? 0 : TICK_NANOS / 1_000_000);
+            selector.select(onSelected, seats.isEmpty() ? 0 : holding.isEmpty() ? TICK_NANOS / 1_000_000 : HOLD_MILLIS);
         }
         isSelecting = false;
     }
@@ -209,18 +217,35 @@ final class WireLoop {
     private void rest(boolean polls, long nowNanos) {
         for (int i = awake.size() - 1; i >= 0; i--) {
             Seat seat = awake.get(i);
-            boolean mayHold = polls && nowNanos - seat.inputNanos < seat.patienceNanos;
-            if (seat.hasLeft || tryRest(seat, mayHold)) {
+            boolean staysToHold = polls && nowNanos - seat.inputNanos < seat.patienceNanos;
+            if (seat.hasLeft || tryRest(seat, staysToHold)) {
                 seat.isAwake = false;
                 awake.set(i, awake.getLast());
                 awake.removeLast();
+                if (!seat.isHolding && seat.wire.isHolding()) {
+                    seat.isHolding = true;
+                    seat.heldNanos = nowNanos;
+                    holding.add(seat);
+                }
             }
         }
     }
 
-    private boolean tryRest(Seat seat, boolean mayHold) {
+    private void releaseHeld(long nowNanos) {
+        for (Seat seat = holding.peek(); seat != null; seat = holding.peek()) {
+            if (!seat.hasLeft && seat.wire.isHolding()) {
+                if (nowNanos - seat.heldNanos < HOLD_MILLIS * 1_000_000) {
+                    return;
+                }
+                seat.wire.flushHeld();
+            }
+            holding.remove().isHolding = false;
+        }
+    }
+
+    private boolean tryRest(Seat seat, boolean staysToHold) {
         try {
-            return seat.wire.tryRest(Objects.requireNonNull(seat.key), mayHold);
+            return seat.wire.tryRest(Objects.requireNonNull(seat.key), staysToHold);
         } catch (RuntimeException e) {
             leave(seat, e);
             return true;

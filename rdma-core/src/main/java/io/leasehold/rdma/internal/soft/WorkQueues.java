@@ -27,6 +27,7 @@ public final class WorkQueues {
 
     /// Whether a [WireLoop] is to serve its TCP connection.
     volatile boolean sharesThread;
+    volatile boolean pingsRarely;
 
     private final SoftDevice device;
     private final SoftProtectionDomain domain;

@@ -2,6 +2,8 @@ package io.leasehold.rdma.internal.stream;
 
 import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.QueuePair;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 
 /// A device that the processor emulates. Its atomics are atomic with respect to the processor's, and it connects streams.
@@ -14,4 +16,11 @@ public interface SoftwareDevice {
     /// Has an event loop serve a queue pair's TCP connection, instead of a thread of its own. It must not be connected yet, and the
     /// handlers of its completion queues must not block.
     void shareThread(QueuePair queuePair);
+
+    /// Has a queue pair's TCP connection put up with half a minute of silence, because heartbeats on another one show that the peer lives.
+    /// Requests time out as before. It must not be connected yet.
+    void pingRarely(QueuePair queuePair);
+
+    /// Returns zeroed memory of which only the pages in use take any. Registering does not pin them here. The first call is slow.
+    MemorySegment allocateSparse(long bytes, Arena arena);
 }

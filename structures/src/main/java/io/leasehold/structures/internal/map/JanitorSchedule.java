@@ -73,6 +73,10 @@ public final class JanitorSchedule {
             cursor = janitor.sample(cursor);
             sampledCount = count;
             checksSinceSample = 0;
+            if (cursor == 0) {
+                // The early checks only serve to see much of the map soon.
+                ticksPerCheck = TICKS_PER_CHECK_MAX;
+            }
         }
     }
 

@@ -56,6 +56,11 @@ public final class ClusterClock {
         return low <= high ? new Bounds(at, low, high) : fresh;
     }
 
+    /// Whether the node's clock is known.
+    public boolean hasExchanged() {
+        return bounds != null;
+    }
+
     /// The latest that the node's clock can be now.
     public long latestNodeNanos() {
         long now = clock.getAsLong();

@@ -117,6 +117,13 @@ public final class Connector implements ControlLine.Source, AutoCloseable {
         return scratch;
     }
 
+    /// More such memory, which lasts as long.
+    public MemoryRegion moreScratch(long bytes) {
+        synchronized (resources) {
+            return taken(register(arena.allocate(bytes, ALIGNMENT)));
+        }
+    }
+
     @Override
     public CompletionQueue completions() {
         return controlCompletions;
@@ -171,7 +178,11 @@ public final class Connector implements ControlLine.Source, AutoCloseable {
     public QueuePair connectData(int index, long deadlineNanos) {
         // As many READs as the device carries: who waits for an answer before the next one keeps the node waiting.
         QueuePair queuePair = create(options(dataCompletions, sendDepth, 1).withMaxReadAtomic(device.attributes().maxReadAtomic()));
-        connect(queuePair, () -> { }, new ConnectionHello(Role.DATA, index, session), deadlineNanos);
+        connect(queuePair, () -> {
+            if (device instanceof SoftwareDevice software) {
+                software.pingRarely(queuePair);
+            }
+        }, new ConnectionHello(Role.DATA, index, session), deadlineNanos);
         return queuePair;
     }
 

@@ -37,9 +37,9 @@ public final class SessionTimer {
         return TASKS.scheduleWithFixedDelay(guarded(task), periodNanos, periodNanos, TimeUnit.NANOSECONDS);
     }
 
-    /// Runs `beat`, which gives a sign of life, every `periodNanos` until it is cancelled.
-    public static Future<?> beat(long periodNanos, Runnable beat) {
-        return BEATS.scheduleWithFixedDelay(guarded(beat), periodNanos, periodNanos, TimeUnit.NANOSECONDS);
+    /// Runs `beat`, which gives a sign of life, once, `delayNanos` from now.
+    public static Future<?> beat(long delayNanos, Runnable beat) {
+        return BEATS.schedule(guarded(beat), delayNanos, TimeUnit.NANOSECONDS);
     }
 
     /// A task that throws must not end its own repetition.

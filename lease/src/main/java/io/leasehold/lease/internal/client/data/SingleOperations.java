@@ -1,12 +1,16 @@
 package io.leasehold.lease.internal.client.data;
 
 import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.lease.SessionOptions;
 import io.leasehold.lease.internal.client.control.CallbackQueue;
+import io.leasehold.lease.internal.client.control.Connector;
 import io.leasehold.lease.internal.client.control.SessionState;
 import io.leasehold.lease.internal.client.data.WorkChain.Fault;
 import io.leasehold.lease.internal.client.data.WorkChain.Kind;
 import io.leasehold.lease.internal.time.SystemClock;
 import io.leasehold.rdma.MemoryRegion;
+import io.leasehold.rdma.RdmaDevice;
+import io.leasehold.rdma.internal.stream.SoftwareDevice;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.util.concurrent.Semaphore;
@@ -30,36 +34,45 @@ public final class SingleOperations {
     private final SessionState state;
     private final ChainFailure failure;
     private final ChainWaiter waiter;
-    private final MemorySegment memory;
+    private final Connector connector;
     private final int scratchBytes;
+    /// What each chain has of the connector's first scratch.
+    private final int firstBytes;
     private final WorkChain[] pool;
     private final AtomicInteger waiting = new AtomicInteger();
     // A hint, given when somebody waits, that it may be worth looking for a free chain.
     private final Semaphore freed = new Semaphore(0);
     private final long timeoutNanos;
 
-    public SingleOperations(ChainPath path, SessionState state, ChainFailure failure, CallbackQueue callbacks, MemoryRegion scratch,
-            int depth, long timeoutNanos) {
+    public SingleOperations(ChainPath path, SessionState state, ChainFailure failure, CallbackQueue callbacks, Connector connector,
+            SessionOptions options, long timeoutNanos) {
+        int depth = options.depth();
         this.path = path;
         this.state = state;
         this.failure = failure;
         this.timeoutNanos = timeoutNanos;
-        memory = scratch.memory();
-        scratchBytes = (int) (memory.byteSize() / depth);
+        this.connector = connector;
+        MemoryRegion scratch = connector.scratch();
+        scratchBytes = scratchBytes(options);
+        firstBytes = (int) (scratch.memory().byteSize() / depth);
         pool = new WorkChain[depth];
         waiter = new ChainWaiter(path, callbacks, timeoutNanos);
         for (int number = 0; number < depth; number++) {
-            WorkChain chain = new WorkChain(number, 1, scratch, memory);
+            WorkChain chain = new WorkChain(number, 1, scratch, scratch.memory());
             chain.reclaim = () -> give(chain);
             pool[number] = chain;
             path.enter(chain);
         }
     }
 
-    /// Bytes of scratch that `depth` operations need, given that about `wanted` may be taken.
-    public static long scratchBytes(int depth, int wanted) {
-        long each = Math.min(SCRATCH_MAX, Math.max(ALIGNMENT, wanted / depth / ALIGNMENT * ALIGNMENT));
-        return each * depth;
+    /// The scratch that a session begins with. Zeroing all of it would take a third of the time to connect, and structures use none, so
+    /// where registering is cheap a chain gets its share when it first needs that.
+    public static long firstScratchBytes(RdmaDevice device, SessionOptions options) {
+        return (long) options.depth() * (device instanceof SoftwareDevice ? ALIGNMENT : scratchBytes(options));
+    }
+
+    private static int scratchBytes(SessionOptions options) {
+        return (int) Math.min(SCRATCH_MAX, Math.max(ALIGNMENT, options.scratchBytes() / options.depth() / ALIGNMENT * ALIGNMENT));
     }
 
     /// How many bytes one operation can transfer.
@@ -73,13 +86,13 @@ public final class SingleOperations {
 
     /// Reads into `into`, at most [#transferMax()] bytes.
     public void read(ChainLease lease, long remote, MemorySegment into) {
-        WorkChain chain = take();
         int length = (int) into.byteSize();
-        long local = (long) chain.number * scratchBytes;
+        WorkChain chain = take(length);
+        long local = localOf(chain);
         chain.add(Kind.READ, lease, remote, length, local, 0, 0);
         run(chain);
         try {
-            MemorySegment.copy(memory, local, into, 0, length);
+            MemorySegment.copy(chain.memory, local, into, 0, length);
         } finally {
             give(chain);
         }
@@ -87,11 +100,11 @@ public final class SingleOperations {
 
     /// Writes all of `from`, at most [#transferMax()] bytes.
     public void write(ChainLease lease, long remote, MemorySegment from) {
-        WorkChain chain = take();
         int length = (int) from.byteSize();
-        long local = (long) chain.number * scratchBytes;
+        WorkChain chain = take(length);
+        long local = localOf(chain);
         try {
-            MemorySegment.copy(from, 0, memory, local, length);
+            MemorySegment.copy(from, 0, chain.memory, local, length);
         } catch (RuntimeException e) {
             give(chain);
             throw e;
@@ -103,9 +116,9 @@ public final class SingleOperations {
 
     /// Writes all of `from`, at most [#transferMax()] bytes.
     public void write(ChainLease lease, long remote, byte[] from) {
-        WorkChain chain = take();
-        long local = (long) chain.number * scratchBytes;
-        MemorySegment.copy(from, 0, memory, ValueLayout.JAVA_BYTE, local, from.length);
+        WorkChain chain = take(from.length);
+        long local = localOf(chain);
+        MemorySegment.copy(from, 0, chain.memory, ValueLayout.JAVA_BYTE, local, from.length);
         chain.add(Kind.WRITE, lease, remote, from.length, local, 0, 0);
         run(chain);
         give(chain);
@@ -115,11 +128,11 @@ public final class SingleOperations {
     ///
     /// @return the word before
     public long atomic(Kind kind, ChainLease lease, long remote, long operand, long desired) {
-        WorkChain chain = take();
-        long local = (long) chain.number * scratchBytes;
+        WorkChain chain = take(Long.BYTES);
+        long local = localOf(chain);
         chain.add(kind, lease, remote, Long.BYTES, local, operand, desired);
         run(chain);
-        long previous = memory.get(ValueLayout.JAVA_LONG, local);
+        long previous = chain.memory.get(ValueLayout.JAVA_LONG, local);
         give(chain);
         return previous;
     }
@@ -139,9 +152,27 @@ public final class SingleOperations {
         }
     }
 
-    private WorkChain take() {
-        WorkChain chain = tryTake();
-        return chain != null ? chain : waitForFree();
+    private WorkChain take(int lengthBytes) {
+        WorkChain free = tryTake();
+        WorkChain chain = free != null ? free : waitForFree();
+        if (lengthBytes > firstBytes && hasFirstScratch(chain)) {
+            try {
+                chain.region = connector.moreScratch(scratchBytes);
+                chain.memory = chain.region.memory();
+            } catch (RuntimeException | Error e) {
+                give(chain);
+                throw e;
+            }
+        }
+        return chain;
+    }
+
+    private boolean hasFirstScratch(WorkChain chain) {
+        return chain.region == connector.scratch();
+    }
+
+    private long localOf(WorkChain chain) {
+        return hasFirstScratch(chain) ? (long) chain.number * firstBytes : 0;
     }
 
     private @Nullable WorkChain tryTake() {

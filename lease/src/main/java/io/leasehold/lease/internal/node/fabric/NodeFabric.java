@@ -35,6 +35,7 @@ public final class NodeFabric implements AutoCloseable {
     private static final int CONNECTIONS_SPARE = 64;
     /// Each takes about a mebibyte of the node's process. Further clients work one-sidedly.
     private static final int DELEGATES_MAX = 256;
+    private static final int DENSE_ROWS_MAX = 16;
     private static final long PAGE_BYTES = 4096;
 
     private static final System.Logger LOG = System.getLogger(NodeFabric.class.getName());
@@ -52,6 +53,7 @@ public final class NodeFabric implements AutoCloseable {
     private final int connectionsMax;
     private final int delegatesMax;
     private @Nullable Atomics atomics;
+    private long rows;
 
     /// The limits that size the completion queues.
     ///
@@ -206,7 +208,12 @@ public final class NodeFabric implements AutoCloseable {
 
     /// A row of lease words for a session.
     public WordRow newRow(int words) {
-        return new WordRow(words, loopBack.domain());
+        long bytes = (long) words * Long.BYTES;
+        // Most sessions use a few of their words. Sparse memory takes long to set up, which only many sessions repay.
+        if (++rows > DENSE_ROWS_MAX && device instanceof SoftwareDevice software) {
+            return new WordRow(arena -> software.allocateSparse(bytes, arena), loopBack.domain());
+        }
+        return new WordRow(arena -> arena.allocate(bytes, Long.BYTES), loopBack.domain());
     }
 
     /// A data queue pair, in the domain of its session.
@@ -216,6 +223,9 @@ public final class NodeFabric implements AutoCloseable {
                 .withMaxReadAtomic(device.attributes().maxReadAtomic());
         QueuePair queuePair = domain.make(in -> in.createQueuePair(options));
         try {
+            if (device instanceof SoftwareDevice software) {
+                software.pingRarely(queuePair);
+            }
             return new DataPath(session, index, queuePair, domain);
         } catch (RuntimeException | Error e) {
             queuePair.close();

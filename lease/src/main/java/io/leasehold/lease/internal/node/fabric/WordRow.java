@@ -7,6 +7,7 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
 import java.util.EnumSet;
+import java.util.function.Function;
 
 /// The lease words of one session, one under the other, and the node's own record of them; `WordBits` packs one.
 ///
@@ -24,9 +25,9 @@ public final class WordRow implements AutoCloseable {
     private int touched;
     private int inUse;
 
-    WordRow(int words, ProtectionDomain loopDomain) {
-        this.words = words;
-        memory = arena.allocate((long) words * Long.BYTES, Long.BYTES);
+    WordRow(Function<Arena, MemorySegment> allocator, ProtectionDomain loopDomain) {
+        memory = allocator.apply(arena);
+        words = (int) (memory.byteSize() / Long.BYTES);
         try {
             loopRegion = loopDomain.register(memory,
                     EnumSet.of(AccessFlag.LOCAL_WRITE, AccessFlag.REMOTE_READ, AccessFlag.REMOTE_ATOMIC));
