@@ -87,6 +87,18 @@ final class JanitorScheduleTest {
     }
 
     @Test
+    void aHandleThatHasSeenAllOfTheMapChecksRarelyAtOnce() {
+        writer.put("key", "stays");
+        tick(1);
+        List<String> verbs = new ArrayList<>();
+        memory.hook((_, verb, _) -> verbs.add(verb));
+        tick(JanitorSchedule.TICKS_PER_CHECK_MAX - 1);
+        assertThat(verbs).isEmpty();
+        tick(1);
+        assertThat(verbs).isNotEmpty();
+    }
+
+    @Test
     void anUnannouncedInsertionIsFoundAtTheNextCheck() {
         fillAndIdle(5);
         writer.put("new", "goes", LIFE);

@@ -182,9 +182,11 @@ public final class ResidentEngineTest {
         rights = Set.of(AccessRight.READ);
         node.reload();
         assertThat(client.set()).as("a write without the right").containsExactly(StructureCalls.DECLINED);
+        assertThat(client.caller.visit(_ -> true)).as("a visit without the right").isFalse();
 
         rights = EnumSet.allOf(AccessRight.class);
         Await.until(LONG, "the node has asked its policy again", () -> client.set()[0] == StructureCalls.DONE);
+        assertThat(client.caller.visit(_ -> true)).isTrue();
 
         rights = Set.of();
         Await.until(LONG, "the node passes no request on", () -> client.set().length == 0);

@@ -15,6 +15,10 @@ public abstract sealed class Contents permits Catalogue, Structures {
     void attach(Entry.Attach attach, Moment now) {
     }
 
+    /// Learns of a command before the first one of its entry runs. That changes nothing but the time that it takes.
+    void expect(Command command) {
+    }
+
     abstract Answer execute(int slot, Operation operation, Moment now);
 
     /// Runs an entry's commands for the object in a slot, and returns an answer for each.

@@ -41,6 +41,13 @@ final class HeldMap extends HeldTable {
         }
     }
 
+    /// Notes edits that this entry will make.
+    void expect(List<Edit> edits) {
+        for (int i = 0; i < edits.size(); i++) {
+            rows.expect(edits.get(i).key());
+        }
+    }
+
     @Override
     Answer execute(Operation operation, Moment now) {
         return switch (operation) {

@@ -59,6 +59,11 @@ public final class Machine {
         if (!pieces.isEmpty() && entry.items().stream().noneMatch(item -> item instanceof Entry.Piece piece && !piece.isFirst())) {
             pieces.clear();
         }
+        for (Entry.Item item : entry.items()) {
+            if (item instanceof Entry.Run run) {
+                contents.expect(run.command());
+            }
+        }
         List<Answer> answers = new ArrayList<>(entry.items().size());
         Map<Integer, SequencedMap<Integer, Command>> invocations = new TreeMap<>();
         for (Entry.Item item : entry.items()) {

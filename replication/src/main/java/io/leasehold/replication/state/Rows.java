@@ -29,7 +29,7 @@ final class Rows {
     private static final int OVERHEAD_BYTES = 96;
     /// The rows of one entry are written early when they take so much of the Java heap.
     private static final long TOUCHED_BYTES_MAX = 8 << 20;
-    private static final int LOADED_ROWS = 256;
+    private static final int BATCH_ROWS = 256;
     private static final byte[] ABSENT = {};
 
     private final Tables tables;
@@ -37,6 +37,8 @@ final class Rows {
     private final ReplicaTable table;
     private final Map<Key, Touched> touched = new HashMap<>();
     private long touchedBytes;
+    private final List<byte[]> expected = new ArrayList<>();
+    private int updates;
     private final AtomicLong storedBytes = new AtomicLong();
     /// While a snapshot is being written: what each key that has changed since held before.
     private volatile @Nullable Map<Key, byte[]> before;
@@ -96,7 +98,7 @@ final class Rows {
 
     private Touched touch(byte[] key) {
         if (touchedBytes > TOUCHED_BYTES_MAX) {
-            flush();
+            writeTouched();
         }
         Key wanted = new Key(key);
         Touched entry = touched.get(wanted);
@@ -116,9 +118,19 @@ final class Rows {
         entry.hasChanged = true;
     }
 
+    /// Notes the key of a later [#update] in this entry, before the first of those.
+    void expect(byte[] key) {
+        updates = 0;
+        expected.add(key);
+    }
+
     /// Replaces the row of a key by what `change` makes of it. That runs once, returns its argument to keep the row, and must not use these
     /// rows.
     void update(byte[] key, UnaryOperator<byte @Nullable []> change) {
+        if (updates % BATCH_ROWS == 0 && expected.size() - updates > 1) {
+            tables.run(() -> table.prefetch(expected.subList(updates, Math.min(expected.size(), updates + BATCH_ROWS))));
+        }
+        updates++;
         Update update = new Update(key, change);
         // The table lacks what has been gathered.
         if (touched.isEmpty() && tables.get(() -> table.tryUpdate(key, update))) {
@@ -174,9 +186,14 @@ final class Rows {
     }
 
     void flush() {
-        if (touched.isEmpty()) {
-            return;
+        expected.clear();
+        if (!touched.isEmpty()) {
+            writeTouched();
         }
+        tables.run(table::endChanges);
+    }
+
+    private void writeTouched() {
         List<byte[]> keys = new ArrayList<>();
         List<byte @Nullable []> rows = new ArrayList<>();
         touched.forEach((key, entry) -> {
@@ -237,7 +254,7 @@ final class Rows {
         List<byte[]> keys = new ArrayList<>();
         List<byte[]> rows = new ArrayList<>();
         for (boolean hasMore = true; hasMore; keys.clear(), rows.clear()) {
-            for (long bytes = 0; hasMore && keys.size() < LOADED_ROWS && bytes < TOUCHED_BYTES_MAX;) {
+            for (long bytes = 0; hasMore && keys.size() < BATCH_ROWS && bytes < TOUCHED_BYTES_MAX;) {
                 byte[] record = records.get();
                 hasMore = record.length > 0 && Decoder.read(record, in -> keys.add(in.bytes()) && rows.add(in.bytes()));
                 bytes += record.length;

@@ -95,6 +95,14 @@ public final class Structures extends Contents {
     }
 
     @Override
+    void expect(Command command) {
+        if (command.operation() instanceof Operation.Edits edits && bySlot.get(command.slot()) instanceof HeldMap map) {
+            map.expect(edits.edits());
+            touched.add(map);
+        }
+    }
+
+    @Override
     Answer execute(int slot, Operation operation, Moment now) {
         if (operation instanceof Operation.Drop) {
             dropped.add(Range.closedOpen(slot, slot + 1));

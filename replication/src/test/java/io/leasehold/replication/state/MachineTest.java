@@ -11,20 +11,25 @@ import io.leasehold.structures.internal.replicated.protocol.Edit;
 import io.leasehold.structures.internal.replicated.protocol.Encoder;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
+import io.leasehold.testkit.Await;
 import io.leasehold.testkit.RunSeed;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -32,6 +37,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(120)
 final class MachineTest {
     private static final long ROOM = 1 << 30;
+    private static final Duration PATIENCE = Duration.ofSeconds(25);
     private static final int COUNTER = 0;
     private static final int MAP = 1;
     private static final UUID LANE = new UUID(1, 2);
@@ -143,6 +149,46 @@ final class MachineTest {
         restart(change);
         assertThat(entries(keys)).as("seed %d", RunSeed.value()).isEqualTo(before);
         assertThat(apply(ROOM, new Entry.Run(Command.repeatable(MAP, new Operation.Count())))).isEqualTo(new Answer.Value(before.size()));
+    }
+
+    /// The resident engine leaves a long row to the one-sided one, which writes at the end of the entry.
+    @Test
+    void theEditsOfAnEntrySeeEachOther_whicheverEngineMakesThem() {
+        Random random = new Random(RunSeed.value());
+        Map<Integer, byte[]> model = new HashMap<>();
+        for (int entry = 0; entry < 100; entry++) {
+            List<Edit> edits = new ArrayList<>();
+            List<byte[]> previous = new ArrayList<>();
+            for (int i = random.nextInt(300); i >= 0; i--) {
+                int key = random.nextInt(20);
+                byte[] value = new byte[random.nextInt(200) == 0 ? 40_000 : 1 + random.nextInt(100)];
+                random.nextBytes(value);
+                boolean removes = random.nextInt(4) == 0;
+                edits.add(new Edit(Ints.toByteArray(key), Edit.Condition.ALWAYS, Edit.NOTHING,
+                        removes ? Edit.Action.REMOVE : Edit.Action.WRITE, value, 0, true));
+                previous.add(Objects.requireNonNullElse(removes ? model.remove(key) : model.put(key, value), Edit.NOTHING));
+            }
+            List<Answer> answers = machine.apply(new Entry(1, timeMicros, ROOM, edits.stream()
+                    .<Entry.Item>map(edit -> new Entry.Run(Command.repeatable(MAP, new Operation.Edits(List.of(edit))))).toList()), ++index);
+
+            assertThat(answers.stream().map(answer -> ((Answer.Edited) answer).outcomes().getFirst().value()))
+                    .as("seed %d", RunSeed.value()).containsExactlyElementsOf(previous);
+        }
+        assertThat(apply(ROOM, new Entry.Run(Command.repeatable(MAP, new Operation.Count())))).isEqualTo(new Answer.Value(model.size()));
+    }
+
+    @Test
+    @Tag("long")
+    void aTableThatWasSweptBeforeGivesBackWhatItNoLongerNeeds() {
+        int keys = 20_000;
+        IntStream.range(0, keys).forEach(key -> edit(ROOM, key, Edit.Action.WRITE, new byte[1000]));
+        Await.until(PATIENCE, "the table to fall idle", () -> client.session().counts().leases() == 0);
+        long roundTrips = client.session().roundTrips();
+        Await.until(PATIENCE, "heartbeats to bring a sweep", () -> client.session().roundTrips() > roundTrips + 6);
+
+        IntStream.range(0, keys).filter(key -> key % 50 != 0).forEach(key -> edit(ROOM, key, Edit.Action.REMOVE, Edit.NOTHING));
+
+        Await.until(PATIENCE, "the table to shrink", () -> client.session().usage().getFirst().heapBytes() < keys * 1000 / 2);
     }
 
     @Test

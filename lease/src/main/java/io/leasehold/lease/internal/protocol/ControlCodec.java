@@ -128,7 +128,7 @@ import java.util.UUID;
 public final class ControlCodec {
     /// Longest message; the size of every send and receive buffer of a control queue pair.
     public static final int MESSAGE_BYTES = 4096;
-    /// Receives that each side keeps posted on a control queue pair.
+    /// Receives that each side keeps posted on a control queue pair. Over TCP and shared memory a node begins with fewer.
     public static final int RECEIVES = 64;
     /// Requests that a client may have on the way; fewer than [#RECEIVES], so that the other side always has a receive ready.
     public static final int REQUESTS_MAX = 32;

@@ -3,7 +3,6 @@ package io.leasehold.lease.internal.resident;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// Where a session on the local link finds the engine of its node, which is in the same JVM. Thread-safe.
@@ -16,7 +15,7 @@ public final class Entrances {
         byte[] call(long allocation, byte[] request);
 
         /// See [ResidentCaller#visit].
-        boolean visit(long allocation, Consumer<ResidentMemory> work);
+        boolean visit(long allocation, Outlined.Step<ResidentMemory, RuntimeException> work);
     }
 
     private record Key(long nodeEpoch, UUID session) {

@@ -2,7 +2,6 @@ package io.leasehold.lease.internal.resident;
 
 import io.leasehold.lease.call.Caller;
 import java.time.Duration;
-import java.util.function.Consumer;
 
 /// A session's caller, which also knows the shortest way to the node's resident engine. Thread-safe.
 public interface ResidentCaller extends Caller {
@@ -17,8 +16,9 @@ public interface ResidentCaller extends Caller {
 
     /// Runs `work` on the calling thread in place of the engine, and passes on what it throws. The memory is valid only meanwhile.
     ///
-    /// @return false if it has not run, because the node is not in this JVM on the software fabric, or the session may not write the heap
-    boolean visit(Consumer<ResidentMemory> work);
+    /// @return what `work` does; false if it has not run, because the node is not in this JVM on the software fabric, or the session may not
+    ///         write the heap
+    boolean visit(Outlined.Step<ResidentMemory, RuntimeException> work);
 
     /// As [#callAndWait]. A stream has a timeout of its own.
     ///

@@ -25,6 +25,9 @@ public interface ResidentMemory {
 
     void read(long address, byte[] into, int at, int length);
 
+    /// Replaces each of the first `count` addresses by the aligned word there. Their cache misses overlap.
+    void gather(long[] addresses, int count);
+
     /// Writes a word that no client changes by atomics, after all earlier writes.
     void setWord(long address, long word);
 

@@ -47,7 +47,7 @@ public final class MapService implements Service {
     /// @throws IllegalArgumentException if there is none with these codecs
     public MapService(ResidentMemory memory, String keyCodec, String valueCodec) {
         this.memory = memory;
-        map = new ResidentMap(memory, keyCodec, valueCodec);
+        map = new ResidentMap(memory, keyCodec, valueCodec, true);
     }
 
     @Override
@@ -104,12 +104,9 @@ public final class MapService implements Service {
     }
 
     private void runAll(int count) {
-        int first = operations.position();
-        // No operation runs unless all are well-formed.
-        for (int i = 0; count > 1 && i < count; i++) {
-            parseNext();
+        if (count > 1) {
+            prepare(count);
         }
-        operations.position(first);
         int start = results.bytes().position();
         int done = 0;
         try {
@@ -127,6 +124,17 @@ public final class MapService implements Service {
         for (; done < count; done++) {
             results.room(MapCalls.RESULT_BYTES).put(MapCalls.NOT_RUN).putLong(0).putLong(0).putInt(0).putInt(0);
         }
+    }
+
+    /// No operation runs unless all are well-formed.
+    private void prepare(int count) {
+        int first = operations.position();
+        for (int i = 0; i < count; i++) {
+            parseNext();
+            map.expect(StructureCalls.arrayOf(operations), keyAt, keyBytes);
+        }
+        operations.position(first);
+        map.prefetch();
     }
 
     private void parseNext() {

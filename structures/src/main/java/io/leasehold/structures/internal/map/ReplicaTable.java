@@ -15,6 +15,7 @@ import io.leasehold.structures.internal.map.layout.MapRoot;
 import io.leasehold.structures.internal.map.state.MapCodecs;
 import io.leasehold.structures.internal.map.state.MapContext;
 import io.leasehold.structures.internal.memory.leased.LeaseTerms;
+import io.leasehold.structures.internal.memory.leased.LeasedMemory;
 import java.time.Duration;
 import java.util.BitSet;
 import java.util.List;
@@ -64,6 +65,13 @@ public final class ReplicaTable implements AutoCloseable {
         return resident != null && resident.tryGet(key) ? resident.found() : handle.call(false, map -> map.driver().get(key));
     }
 
+    /// Makes the next accesses to the first 256 of `keys` faster.
+    public void prefetch(List<byte[]> keys) {
+        if (resident != null) {
+            resident.prefetch(keys);
+        }
+    }
+
     /// Replaces the row of `key` by what `change` makes of it, if the resident engine does that by itself. `change` returns its argument to
     /// keep the row. It may have run even if the result is false.
     public boolean tryUpdate(byte[] key, UnaryOperator<byte @Nullable []> change) {
@@ -92,6 +100,17 @@ public final class ReplicaTable implements AutoCloseable {
     /// @return how many of the first keys it has dealt with
     public int addSome(List<byte[]> keys, List<byte[]> rows, BitSet present) {
         return resident == null ? 0 : resident.setAll(keys, rows, present);
+    }
+
+    /// Ends a series of changes. The handle counts as a writer for those of the resident engine too, since the node compacts a table when
+    /// its last writer has left.
+    public void endChanges() {
+        if (resident != null && resident.takeHasWritten()) {
+            handle.call(false, map -> {
+                ((LeasedMemory) map.context().memory()).prepareCall(true);
+                return map;
+            });
+        }
     }
 
     private void runAll(List<byte[]> keys, List<Change<byte[]>> changes) {

@@ -1,6 +1,7 @@
 package io.leasehold.structures.internal.map;
 
 import io.leasehold.lease.internal.resident.Declined;
+import io.leasehold.lease.internal.resident.Outlined;
 import io.leasehold.lease.internal.resident.ResidentCaller;
 import io.leasehold.lease.internal.resident.ResidentMemory;
 import io.leasehold.structures.Codec;
@@ -10,7 +11,6 @@ import io.leasehold.structures.internal.map.resident.ResidentMap;
 import io.leasehold.structures.internal.map.state.MapCodecs;
 import java.util.BitSet;
 import java.util.List;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -27,20 +27,21 @@ final class ResidentRows {
     private @Nullable ResidentMemory memory;
     private @Nullable ResidentMap map;
     private byte @Nullable [] found;
-    private int done;
+    private boolean hasWritten;
 
     /// @param callers gives the table's caller in the session that is open now
     ResidentRows(Supplier<@Nullable ResidentCaller> callers) {
         this.callers = callers;
     }
 
-    private boolean visit(Consumer<ResidentMemory> work) {
+    private boolean visit(Outlined.Step<ResidentMemory, RuntimeException> work) {
         ResidentCaller now = caller != null ? caller : callers.get();
         try {
             caller = now;
-            boolean hasVisited = now != null && now.visit(work);
-            caller = hasVisited ? now : null;
-            return hasVisited;
+            boolean hasSucceeded = now != null && now.visit(work);
+            // The caller may be of a session that has ended.
+            caller = hasSucceeded ? now : null;
+            return hasSucceeded;
         } catch (Declined _) {
             return false;
         }
@@ -48,10 +49,20 @@ final class ResidentRows {
 
     private ResidentMap mapIn(ResidentMemory view) {
         if (map == null || !view.equals(memory)) {
-            map = new ResidentMap(view, Codec.BYTES.name(), MapCodecs.ROWS.name());
+            map = new ResidentMap(view, Codec.BYTES.name(), MapCodecs.ROWS.name(), false);
             memory = view;
         }
         return map;
+    }
+
+    /// Makes the next lookups of `keys` faster.
+    void prefetch(List<byte[]> keys) {
+        boolean _ = visit(view -> {
+            ResidentMap table = mapIn(view);
+            keys.forEach(key -> table.expect(key, 0, key.length));
+            table.prefetch();
+            return true;
+        });
     }
 
     /// Reads the row of `key`, and returns whether [#found()] has the result.
@@ -59,11 +70,12 @@ final class ResidentRows {
         return visit(view -> lookUp(view, key));
     }
 
-    private void lookUp(ResidentMemory view, byte[] key) {
+    private boolean lookUp(ResidentMemory view, byte[] key) {
         ResidentMap rows = mapIn(view);
         rows.key(key, 0, key.length);
         BlockBuffer block = rows.find(true);
         found = block == null ? null : block.copyOfValue();
+        return true;
     }
 
     byte @Nullable [] found() {
@@ -73,12 +85,11 @@ final class ResidentRows {
     /// Replaces the row of `key` by what `change` makes of it, with one lookup. Returns false if it has left the row as it was instead,
     /// whether or not `change` has run.
     boolean tryUpdate(byte[] key, UnaryOperator<byte @Nullable []> change) {
-        done = 0;
         return visit(view -> {
             lookUp(view, key);
             byte[] row = change.apply(found);
-            done = row == found || store(mapIn(view), key, row) ? 1 : 0;
-        }) && done == 1;
+            return row == found || store(mapIn(view), key, row);
+        });
     }
 
     /// Stores each row under its key, or removes the key if the row is `null`.
@@ -86,25 +97,38 @@ final class ResidentRows {
     /// @param present if not `null`, a key that has a row keeps it, and gets its bit here
     /// @return for how many of the first keys it has done that
     int setAll(List<byte[]> keys, List<? extends byte @Nullable []> rows, @Nullable BitSet present) {
-        done = 0;
-        boolean _ = visit(view -> {
-            ResidentMap table = mapIn(view);
-            for (; done < keys.size(); done++) {
-                view.pause();
-                byte[] key = keys.get(done);
-                table.key(key, 0, key.length);
-                if (table.find(false) != null && present != null) {
-                    present.set(done);
-                } else if (!store(table, key, rows.get(done))) {
-                    return;
-                }
-            }
-        });
+        if (keys.size() > 1) {
+            prefetch(keys);
+        }
+        int done = 0;
+        while (done < keys.size() && trySet(keys.get(done), rows.get(done), present, done)) {
+            done++;
+        }
         return done;
     }
 
+    private boolean trySet(byte[] key, byte @Nullable [] row, @Nullable BitSet present, int bit) {
+        return visit(view -> {
+            ResidentMap table = mapIn(view);
+            table.key(key, 0, key.length);
+            if (table.find(false) != null && present != null) {
+                present.set(bit);
+                return true;
+            }
+            return store(table, key, row);
+        });
+    }
+
+    /// Whether it has changed a row since the last call.
+    boolean takeHasWritten() {
+        boolean has = hasWritten;
+        hasWritten = false;
+        return has;
+    }
+
     /// Changes the key that `table` has just looked up.
-    private static boolean store(ResidentMap table, byte[] key, byte @Nullable [] row) {
+    private boolean store(ResidentMap table, byte[] key, byte @Nullable [] row) {
+        hasWritten = true;
         if (row == null) {
             boolean isGone = table.tryRemove();
             table.mergeNowAndThen();

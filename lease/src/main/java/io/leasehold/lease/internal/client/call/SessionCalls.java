@@ -6,13 +6,13 @@ import io.leasehold.lease.internal.client.control.Connector;
 import io.leasehold.lease.internal.client.control.SessionState;
 import io.leasehold.lease.internal.protocol.Feature;
 import io.leasehold.lease.internal.resident.Entrances.Entrance;
+import io.leasehold.lease.internal.resident.Outlined;
 import io.leasehold.lease.internal.resident.ResidentCaller;
 import io.leasehold.lease.internal.resident.ResidentMemory;
 import io.leasehold.lease.internal.time.SystemClock;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -91,7 +91,7 @@ public final class SessionCalls {
         }
 
         @Override
-        public boolean visit(Consumer<ResidentMemory> work) {
+        public boolean visit(Outlined.Step<ResidentMemory, RuntimeException> work) {
             return entrance != null && entrance.visit(allocation, work);
         }
 

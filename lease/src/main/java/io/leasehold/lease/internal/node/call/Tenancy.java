@@ -6,11 +6,11 @@ import io.leasehold.lease.internal.node.memory.FreeRanges.Span;
 import io.leasehold.lease.internal.node.memory.NodeHeap;
 import io.leasehold.lease.internal.node.memory.Residence;
 import io.leasehold.lease.internal.resident.GrowingBuffer;
+import io.leasehold.lease.internal.resident.Outlined;
 import io.leasehold.lease.internal.resident.Resident;
 import io.leasehold.lease.internal.resident.ResidentMemory;
 import java.nio.ByteBuffer;
 import java.util.List;
-import java.util.function.Consumer;
 
 /// One session's use of the resident engine of one heap, with the policy's latest word on it. Thread-safe.
 final class Tenancy implements Residence.Guest {
@@ -52,8 +52,8 @@ final class Tenancy implements Residence.Guest {
         return true;
     }
 
-    /// Returns false if the tenancy has ended or may not write, and `work` has not run.
-    boolean visit(Consumer<ResidentMemory> work) {
+    /// Returns what `work` does, or false without running it if the tenancy has ended or may not write.
+    boolean visit(Outlined.Step<ResidentMemory, RuntimeException> work) {
         residence.enter(this);
         try {
             if (!isAdmitted || !mayWrite) {
@@ -62,8 +62,7 @@ final class Tenancy implements Residence.Guest {
             if (wasReviewed) {
                 wasReviewed = false;
             }
-            work.accept(memory);
-            return true;
+            return Outlined.test(work, memory);
         } finally {
             residence.leave();
         }

@@ -3,6 +3,7 @@ package io.leasehold.lease.internal.node.call;
 import io.leasehold.lease.internal.node.grant.NodeSession;
 import io.leasehold.lease.internal.resident.Entrances.Entrance;
 import io.leasehold.lease.internal.resident.GrowingBuffer;
+import io.leasehold.lease.internal.resident.Outlined;
 import io.leasehold.lease.internal.resident.ResidentMemory;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -10,7 +11,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -62,7 +62,7 @@ public final class Tenant implements Entrance {
     }
 
     @Override
-    public boolean visit(long allocation, Consumer<ResidentMemory> work) {
+    public boolean visit(long allocation, Outlined.Step<ResidentMemory, RuntimeException> work) {
         Tenancy tenancy = find(allocation);
         if (tenancy == null || !tenancy.isAdmitted()) {
             awaitDecision(allocation);

@@ -80,6 +80,18 @@ public final class CheckedMemory implements ResidentMemory {
     }
 
     @Override
+    public void gather(long[] addresses, int count) {
+        for (int i = 0; i < count; i++) {
+            addresses[i] = checked(addresses[i], Long.BYTES);
+        }
+        // Only in so short a loop does the processor have many loads in flight.
+        for (int i = 0; i < count; i++) {
+            addresses[i] = memory.word(addresses[i]);
+        }
+        VarHandle.acquireFence();
+    }
+
+    @Override
     public void setWord(long address, long word) {
         VarHandle.releaseFence();
         memory.setWord(checked(address, Long.BYTES), word);

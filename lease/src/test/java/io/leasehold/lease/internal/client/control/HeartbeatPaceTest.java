@@ -23,6 +23,16 @@ final class HeartbeatPaceTest {
     }
 
     @Test
+    void aPeriodEndsOnAnInstantThatAllSessionsShare_andIsNeverLonger() {
+        HeartbeatPace pace = new HeartbeatPace(250, 1250);
+
+        assertThat(IntStream.range(-500, 500)).allSatisfy(now -> {
+            assertThat(pace.delayNanos(now)).isBetween(201L, 250L);
+            assertThat((now + pace.delayNanos(now)) % 50).isZero();
+        });
+    }
+
+    @Test
     void aSessionThatHoldsOrDoesAnythingSendsAll() {
         HeartbeatPace pace = new HeartbeatPace(250, 1250);
 

@@ -15,9 +15,11 @@ public final class BlockBuffer {
     private byte[] bytes = {};
     private ByteBuffer fields = ByteBuffer.wrap(bytes);
     private int length;
+    private int keyBytes;
+    private int valueBytes;
 
-    public static long readHash(ResidentMemory memory, long block) {
-        return memory.word(block + KeyValueBlock.HASH_OFFSET);
+    public static long hashAddress(long block) {
+        return block + KeyValueBlock.HASH_OFFSET;
     }
 
     public static long readExpiry(ResidentMemory memory, long block) {
@@ -36,6 +38,8 @@ public final class BlockBuffer {
     public void read(ResidentMemory memory, long block, int lengthBytes) {
         resize(Math.max(HEADER_BYTES, lengthBytes));
         memory.read(block, bytes, 0, length);
+        keyBytes = fields.getInt(KeyValueBlock.KEY_LENGTH_OFFSET);
+        valueBytes = fields.getInt(KeyValueBlock.VALUE_LENGTH_OFFSET);
     }
 
     public void write(ResidentMemory memory, long block) {
@@ -45,6 +49,8 @@ public final class BlockBuffer {
     /// Begins a block with a key and a value; [#seal] must follow.
     public void fill(byte[] key, int keyAt, int keyBytes, byte[] value, int valueAt, int valueBytes) {
         resize(KeyValueBlock.bytes(keyBytes, valueBytes));
+        this.keyBytes = keyBytes;
+        this.valueBytes = valueBytes;
         fields.putInt(KeyValueBlock.KEY_LENGTH_OFFSET, keyBytes).putInt(KeyValueBlock.VALUE_LENGTH_OFFSET, valueBytes);
         System.arraycopy(key, keyAt, bytes, HEADER_BYTES, keyBytes);
         System.arraycopy(value, valueAt, bytes, HEADER_BYTES + keyBytes, valueBytes);
@@ -77,26 +83,26 @@ public final class BlockBuffer {
     }
 
     public int keyBytes() {
-        return fields.getInt(KeyValueBlock.KEY_LENGTH_OFFSET);
+        return keyBytes;
     }
 
     public int valueBytes() {
-        return fields.getInt(KeyValueBlock.VALUE_LENGTH_OFFSET);
+        return valueBytes;
     }
 
     /// The length of the whole block, if it [has possible lengths][#hasLengths()].
     public int blockBytes() {
-        return KeyValueBlock.bytes(keyBytes(), valueBytes());
+        return KeyValueBlock.bytes(keyBytes, valueBytes);
     }
 
     public boolean hasLengths() {
-        return keyBytes() >= 0 && keyBytes() <= KeyValueBlock.KEY_BYTES_MAX && valueBytes() >= 0
-                && valueBytes() <= KeyValueBlock.ROW_BYTES_MAX;
+        return keyBytes >= 0 && keyBytes <= KeyValueBlock.KEY_BYTES_MAX && valueBytes >= 0
+                && valueBytes <= KeyValueBlock.ROW_BYTES_MAX;
     }
 
     /// Whether header and key were read, and are as they were sealed.
     public boolean isKeyIntact() {
-        return hasLengths() && HEADER_BYTES + keyBytes() <= length && fields.getInt(KeyValueBlock.KEY_CHECK_OFFSET) == keyCheck();
+        return hasLengths() && HEADER_BYTES + keyBytes <= length && fields.getInt(KeyValueBlock.KEY_CHECK_OFFSET) == keyCheck();
     }
 
     /// The same for the value of a block whose key is intact.
@@ -104,32 +110,32 @@ public final class BlockBuffer {
         return blockBytes() <= length && fields.getInt(KeyValueBlock.VALUE_CHECK_OFFSET) == valueCheck();
     }
 
-    public boolean hasKey(byte[] key, int at, int keyBytes) {
-        return Arrays.equals(bytes, HEADER_BYTES, HEADER_BYTES + keyBytes(), key, at, at + keyBytes);
+    public boolean hasKey(byte[] key, int at, int lengthBytes) {
+        return Arrays.equals(bytes, HEADER_BYTES, HEADER_BYTES + keyBytes, key, at, at + lengthBytes);
     }
 
-    public boolean hasValue(byte[] value, int at, int valueBytes) {
-        return Arrays.equals(bytes, HEADER_BYTES + keyBytes(), blockBytes(), value, at, at + valueBytes);
+    public boolean hasValue(byte[] value, int at, int lengthBytes) {
+        return Arrays.equals(bytes, HEADER_BYTES + keyBytes, blockBytes(), value, at, at + lengthBytes);
     }
 
     public void putValue(ByteBuffer into) {
-        into.put(bytes, HEADER_BYTES + keyBytes(), valueBytes());
+        into.put(bytes, HEADER_BYTES + keyBytes, valueBytes);
     }
 
     public byte[] copyOfValue() {
-        return Arrays.copyOfRange(bytes, HEADER_BYTES + keyBytes(), blockBytes());
+        return Arrays.copyOfRange(bytes, HEADER_BYTES + keyBytes, blockBytes());
     }
 
     private int keyCheck() {
         check.reset();
         check.update(bytes, 0, KeyValueBlock.KEY_CHECK_OFFSET);
-        check.update(bytes, HEADER_BYTES, keyBytes());
+        check.update(bytes, HEADER_BYTES, keyBytes);
         return (int) check.getValue();
     }
 
     private int valueCheck() {
         check.reset();
-        check.update(bytes, HEADER_BYTES + keyBytes(), valueBytes());
+        check.update(bytes, HEADER_BYTES + keyBytes, valueBytes);
         return (int) check.getValue();
     }
 }

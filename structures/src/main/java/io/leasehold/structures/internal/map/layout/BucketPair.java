@@ -115,6 +115,15 @@ public final class BucketPair {
         return words[index];
     }
 
+    /// The index of the first slot from `from` on that is taken and has `fingerprint`; [#WORDS] if there is none.
+    public int nextCandidate(int fingerprint, int from) {
+        int i = from;
+        while (i < WORDS && (SlotWord.fingerprint(words[i]) != fingerprint || SubtableShape.isHeader(i) || SlotWord.isEmpty(words[i]))) {
+            i++;
+        }
+        return i;
+    }
+
     /// The address of a word.
     public long address(int index) {
         int combined = index < SubtableShape.COMBINED_WORDS ? first : second;

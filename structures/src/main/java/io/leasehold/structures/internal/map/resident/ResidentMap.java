@@ -13,7 +13,6 @@ import io.leasehold.structures.internal.map.layout.HeaderWord;
 import io.leasehold.structures.internal.map.layout.KeyValueBlock;
 import io.leasehold.structures.internal.map.layout.MapRoot;
 import io.leasehold.structures.internal.map.layout.SlotWord;
-import io.leasehold.structures.internal.map.layout.SubtableShape;
 import io.leasehold.structures.internal.map.resize.Resizer;
 import io.leasehold.structures.internal.map.state.SizeCounters;
 import io.leasehold.structures.internal.memory.Memory;
@@ -32,6 +31,7 @@ public final class ResidentMap {
     private static final int RACED = -2;
 
     private final ResidentMemory memory;
+    private final boolean hasRivals;
     private final MapRoot root;
     private final long firstWord;
     private final Hasher64 hasher;
@@ -41,14 +41,17 @@ public final class ResidentMap {
     private final BlockBuffer made = new BlockBuffer();
     /// It holds four subtables, which a map that is only read does not need.
     private @Nullable ResidentResizer resizer;
+    private @Nullable Prefetcher prefetcher;
     private int removals;
 
     private byte[] source = {};
     private int keyAt;
     private int keyBytes;
     private long hash;
-    private boolean wantsValue;
+    private boolean readsValue;
     private long subtable;
+    /// The word of a slot with the key's fingerprint.
+    private long candidate;
     /// The index of the key's slot in the pair, and the word that it holds.
     private int index;
     private long word;
@@ -59,8 +62,10 @@ public final class ResidentMap {
 
     /// Opens the map in `memory`.
     ///
+    /// @param hasRivals whether anybody else may insert while the engine does
     /// @throws IllegalArgumentException if there is none with these codecs
-    public ResidentMap(ResidentMemory memory, String keyCodec, String valueCodec) {
+    public ResidentMap(ResidentMemory memory, String keyCodec, String valueCodec, boolean hasRivals) {
+        this.hasRivals = hasRivals;
         this.memory = memory;
         // A creator writes the first word last.
         if (memory.rootBytes() < MapRoot.bytes(0) || memory.word(memory.root()) == 0) {
@@ -73,6 +78,21 @@ public final class ResidentMap {
         hasher = Hashing.xxh3_64(root.seed());
         directory = new ResidentDirectory(memory, root);
         pair = new BucketPair(root.shape());
+    }
+
+    /// Notes a key that will be looked up soon after the next [#prefetch()].
+    public void expect(byte[] bytes, int at, int length) {
+        if (prefetcher == null) {
+            prefetcher = new Prefetcher(memory, directory, root.shape());
+        }
+        prefetcher.add(hasher.hashBytesToLong(bytes, at, length));
+    }
+
+    /// Makes the lookups of the expected keys faster.
+    public void prefetch() {
+        if (prefetcher != null) {
+            prefetcher.fetch();
+        }
     }
 
     /// Begins with another key, which stays in `bytes` until the operation ends.
@@ -102,7 +122,7 @@ public final class ResidentMap {
 
     /// Returns the block of the key's entry, which may have expired, or `null`.
     public @Nullable BlockBuffer find(boolean withValue) {
-        wantsValue = withValue;
+        readsValue = withValue;
         return Outlined.test(ResidentMap::lookUp, this) ? found : null;
     }
 
@@ -114,7 +134,7 @@ public final class ResidentMap {
             }
             subtable = HeaderWord.next(pair.movedHeader(), hash, root.shape().bytes());
         }
-        index = search(NONE, wantsValue);
+        index = search(NONE);
         word = index == NONE ? 0 : pair.word(index);
         return index != NONE;
     }
@@ -125,30 +145,30 @@ public final class ResidentMap {
     }
 
     /// Returns the index of the key's entry. With a `claim` of its own, it also removes the claims of rivals.
-    private int search(int claim, boolean readsValue) {
+    private int search(int claim) {
         int fingerprint = HashBits.fingerprint(hash);
-        for (int i = 0; i < BucketPair.WORDS; i++) {
-            long slot = pair.word(i);
-            if (SlotWord.fingerprint(slot) != fingerprint || SubtableShape.isHeader(i) || SlotWord.isEmpty(slot) || i == claim) {
+        for (int i = pair.nextCandidate(fingerprint, 0); i < BucketPair.WORDS; i = pair.nextCandidate(fingerprint, i + 1)) {
+            candidate = pair.word(i);
+            boolean isClaim = SlotWord.isTentative(candidate);
+            if (i == claim || (isClaim && (claim == NONE || SlotWord.isFrozen(candidate)))
+                    || !Outlined.test(ResidentMap::readIfOfKey, this)) {
                 continue;
             }
-            if (!SlotWord.isTentative(slot)) {
-                if (readIfOfKey(slot, readsValue)) {
-                    return i;
-                }
-            } else if (claim != NONE && !SlotWord.isFrozen(slot) && readIfOfKey(slot, false)
-                    && !memory.compareAndSet(pair.address(i), slot, SlotWord.empty(slot))) {
+            if (!isClaim) {
+                return i;
+            }
+            if (!memory.compareAndSet(pair.address(i), candidate, SlotWord.empty(candidate))) {
                 return RACED;
             }
         }
         return NONE;
     }
 
-    private boolean readIfOfKey(long slot, boolean readsValue) {
-        int units = SlotWord.units(slot);
+    private boolean readIfOfKey() {
+        int units = SlotWord.units(candidate);
         int keyEnd = KeyValueBlock.bytes(keyBytes, 0);
         int bytes = units == SlotWord.LARGE ? keyEnd : readsValue ? units * Memory.GRANULE : Math.min(keyEnd, units * Memory.GRANULE);
-        found.read(memory, SlotWord.address(slot), bytes);
+        found.read(memory, SlotWord.address(candidate), bytes);
         if (found.hash() != hash || found.keyBytes() != keyBytes) {
             return false;
         }
@@ -156,7 +176,7 @@ public final class ResidentMap {
             if (!found.hasLengths() || found.blockBytes() > READ_BYTES_MAX) {
                 throw new Declined("the value is too long for a call");
             }
-            found.read(memory, SlotWord.address(slot), found.blockBytes());
+            found.read(memory, SlotWord.address(candidate), found.blockBytes());
         }
         if (!found.isKeyIntact() || found.firstWord() != firstWord || SlotWord.unitsOf(found.blockBytes()) != units
                 || (readsValue && !found.isValueIntact())) {
@@ -196,7 +216,7 @@ public final class ResidentMap {
         return block;
     }
 
-    /// Claims a slot, looks for rivals, and commits.
+    /// Claims a slot, looks for rivals, and commits. Without rivals the first CAS commits.
     private boolean tryInsert() {
         int empty = pair.chooseEmpty(hash);
         if (empty == BucketPair.FULL) {
@@ -208,11 +228,11 @@ public final class ResidentMap {
         long block = writeBlock();
         long claim = SlotWord.claim(pair.word(empty), HashBits.fingerprint(hash), SlotWord.unitsOf(made.blockBytes()),
                 block / Memory.GRANULE);
-        if (!memory.compareAndSet(slot, pair.word(empty), claim)) {
+        if (!memory.compareAndSet(slot, pair.word(empty), hasRivals ? claim : SlotWord.commit(claim))) {
             memory.retire(block, made.blockBytes());
             return false;
         }
-        if (!isUnrivalled(empty) || !memory.compareAndSet(slot, claim, SlotWord.commit(claim))) {
+        if (hasRivals && (!isUnrivalled(empty) || !memory.compareAndSet(slot, claim, SlotWord.commit(claim)))) {
             // If this fails too, a rival has removed the claim or a splitter has frozen it.
             memory.compareAndSet(slot, claim, SlotWord.empty(claim));
             memory.retire(block, made.blockBytes());
@@ -225,8 +245,9 @@ public final class ResidentMap {
     }
 
     private boolean isUnrivalled(int claim) {
+        readsValue = false;
         try {
-            return readPair() && search(claim, false) == NONE;
+            return readPair() && search(claim) == NONE;
         } catch (Declined _) {
             return false;
         }

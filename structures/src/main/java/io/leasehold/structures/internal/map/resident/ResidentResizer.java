@@ -71,6 +71,7 @@ final class ResidentResizer {
     }
 
     private void distribute() {
+        first.readHashes();
         clear(0, first.depth + 1, first.suffix);
         clear(1, first.depth + 1, first.suffix | 1L << first.depth);
         for (int i = 0; i < first.words.length; i++) {
@@ -142,6 +143,7 @@ final class ResidentResizer {
 
     /// An entry of `upper` whose position is taken goes to another slot of its buckets.
     private void join(ResidentSubtable lower, ResidentSubtable upper) {
+        upper.readHashes();
         clear(0, lower.depth - 1, lower.suffix);
         for (int i = 0; i < lower.words.length; i++) {
             if (lower.isEntry(i) || upper.isEntry(i)) {

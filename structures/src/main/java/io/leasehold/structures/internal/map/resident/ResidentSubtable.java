@@ -17,6 +17,7 @@ final class ResidentSubtable {
     private final ResidentMemory memory;
     private final ResidentDirectory directory;
     final long[] words;
+    private final long[] hashes;
     long address;
     int depth;
     long suffix;
@@ -25,6 +26,7 @@ final class ResidentSubtable {
         this.memory = memory;
         this.directory = directory;
         words = new long[shape.words()];
+        hashes = new long[shape.words()];
     }
 
     /// Reads the subtable that the directory has for `hash`, and declines if its keys have moved.
@@ -79,9 +81,17 @@ final class ResidentSubtable {
         }
     }
 
+    /// Reads the hashes of all entries, for [#hash].
+    void readHashes() {
+        for (int i = 0; i < words.length; i++) {
+            hashes[i] = isEntry(i) ? BlockBuffer.hashAddress(SlotWord.address(words[i])) : address;
+        }
+        memory.gather(hashes, hashes.length);
+    }
+
     /// The hash of the entry at `index`.
     long hash(int index) {
-        long hash = BlockBuffer.readHash(memory, SlotWord.address(words[index]));
+        long hash = hashes[index];
         if (HashBits.fingerprint(hash) != SlotWord.fingerprint(words[index]) || HashBits.suffix(hash, depth) != suffix) {
             throw new Declined("a slot leads to an entry of another subtable");
         }

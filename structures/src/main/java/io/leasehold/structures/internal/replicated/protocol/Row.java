@@ -15,7 +15,12 @@ public final class Row {
     }
 
     public static byte[] of(long expiryMicros, byte[] value) {
-        return ByteBuffer.allocate(HEADER_BYTES + value.length).putLong(expiryMicros).put(value).array();
+        byte[] row = new byte[HEADER_BYTES + value.length];
+        if (expiryMicros != 0) {
+            ByteBuffer.wrap(row).putLong(expiryMicros);
+        }
+        System.arraycopy(value, 0, row, HEADER_BYTES, value.length);
+        return row;
     }
 
     public static long expiryMicros(byte[] row) {
