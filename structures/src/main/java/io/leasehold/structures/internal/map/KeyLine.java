@@ -3,8 +3,11 @@ package io.leasehold.structures.internal.map;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.structures.internal.value.Stored;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
@@ -41,6 +44,8 @@ final class KeyLine<V> {
         private final State<V> base;
         private final State<V> first;
         private final CountDownLatch ended = new CountDownLatch(1);
+        /// The members but the leader. The latch would have each of them wake the next, which takes long on busy cores.
+        private final List<Thread> followers = new ArrayList<>();
         private @Nullable Group<V> predecessor;
         private State<V> last;
         private boolean isClosed;
@@ -71,7 +76,14 @@ final class KeyLine<V> {
         ///
         /// @return whether the group has taken effect
         boolean await() {
-            Uninterruptibles.awaitUninterruptibly(ended);
+            boolean wasInterrupted = false;
+            while (ended.getCount() > 0) {
+                LockSupport.park(this);
+                wasInterrupted |= Thread.interrupted();
+            }
+            if (wasInterrupted) {
+                Thread.currentThread().interrupt();
+            }
             if (failure != null) {
                 throw failure;
             }
@@ -159,6 +171,8 @@ final class KeyLine<V> {
             if (group == null || group.isClosed) {
                 group = new Group<>(seen, next, group);
                 latest = group;
+            } else {
+                group.followers.add(Thread.currentThread());
             }
             group.last = next;
             tail = next;
@@ -205,5 +219,6 @@ final class KeyLine<V> {
             lock.unlock();
         }
         group.ended.countDown();
+        group.followers.forEach(LockSupport::unpark);
     }
 }
