@@ -169,7 +169,8 @@ final class MachineTest {
                 previous.add(Objects.requireNonNullElse(removes ? model.remove(key) : model.put(key, value), Edit.NOTHING));
             }
             List<Answer> answers = machine.apply(new Entry(1, timeMicros, ROOM, edits.stream()
-                    .<Entry.Item>map(edit -> new Entry.Run(Command.repeatable(MAP, new Operation.Edits(List.of(edit))))).toList()), ++index);
+                    .<Entry.Item>map(edit -> new Entry.Run(Command.repeatable(MAP, new Operation.Edits(List.of(edit))))).toList()),
+                    ++index);
 
             assertThat(answers.stream().map(answer -> ((Answer.Edited) answer).outcomes().getFirst().value()))
                     .as("seed %d", RunSeed.value()).containsExactlyElementsOf(previous);

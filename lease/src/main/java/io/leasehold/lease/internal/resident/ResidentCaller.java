@@ -16,8 +16,8 @@ public interface ResidentCaller extends Caller {
 
     /// Runs `work` on the calling thread in place of the engine, and passes on what it throws. The memory is valid only meanwhile.
     ///
-    /// @return what `work` does; false if it has not run, because the node is not in this JVM on the software fabric, or the session may not
-    ///         write the heap
+    /// @return what `work` does; false if it has not run, because the node is not in this JVM on the software fabric, or the session may
+    ///         not write the heap
     boolean visit(Outlined.Step<ResidentMemory, RuntimeException> work);
 
     /// As [#callAndWait]. A stream has a timeout of its own.
