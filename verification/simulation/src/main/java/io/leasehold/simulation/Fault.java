@@ -58,7 +58,7 @@ enum Fault {
     // ---- the resident engine
     THE_ENGINE_OVERLOOKS_RIVALS(Scenario.CALLED, "structures.internal.map.resident.ResidentMap", "tryInsert", "isUnrivalled",
             SKIPPED_AS_TRUE),
-    THE_ENGINE_CHANGES_FROZEN_ENTRIES(Scenario.CALLED, "structures.internal.map.resident.ResidentMap", "tryStore", "requireThawed",
+    THE_ENGINE_CHANGES_FROZEN_ENTRIES(Scenario.CALLED, "structures.internal.map.resident.ResidentMap", "tryReplace", "requireThawed",
             SKIPPED),
     THE_ENGINE_SPLITS_UNFROZEN(Scenario.CALLED, "structures.internal.map.resident.ResidentResizer", "split", "freeze", SKIPPED),
 
