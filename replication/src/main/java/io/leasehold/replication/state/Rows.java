@@ -126,6 +126,7 @@ final class Rows {
 
     /// Replaces the row of a key by what `change` makes of it. That runs once, returns its argument to keep the row, and must not use these
     /// rows.
+    @SuppressWarnings("ReferenceEquality") // A change returns the same array to keep the row.
     void update(byte[] key, UnaryOperator<byte @Nullable []> change) {
         if (updates % BATCH_ROWS == 0 && expected.size() - updates > 1) {
             tables.run(() -> table.prefetch(expected.subList(updates, Math.min(expected.size(), updates + BATCH_ROWS))));
@@ -158,6 +159,7 @@ final class Rows {
         }
 
         @Override
+        @SuppressWarnings("ReferenceEquality") // A change returns the same array to keep the row.
         public byte @Nullable [] apply(byte @Nullable [] stored) {
             if (!hasRun) {
                 hasRun = true;

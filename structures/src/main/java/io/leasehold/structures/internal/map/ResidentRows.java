@@ -84,6 +84,7 @@ final class ResidentRows {
 
     /// Replaces the row of `key` by what `change` makes of it, with one lookup. Returns false if it has left the row as it was instead,
     /// whether or not `change` has run.
+    @SuppressWarnings("ReferenceEquality") // A change returns the same array to keep the row.
     boolean tryUpdate(byte[] key, UnaryOperator<byte @Nullable []> change) {
         return visit(view -> {
             lookUp(view, key);
