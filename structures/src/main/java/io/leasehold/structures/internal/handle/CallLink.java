@@ -21,8 +21,9 @@ import org.jspecify.annotations.Nullable;
 
 /// The way of one attachment to the structure's [Service] at the node. Thread-safe.
 ///
-/// By default a handle calls wherever its session has a stream, except that over shared memory a handle that only reads does so
-/// one-sidedly. A call is only a shortcut: whatever fails without effect is left to the one-sided engine, which waits, sweeps and reports.
+/// By default a handle calls wherever its session has a stream, except that over shared memory a handle that only reads single keys
+/// does so one-sidedly. A call is only a shortcut: whatever fails without effect is left to the one-sided engine, which waits, sweeps and
+/// reports.
 public final class CallLink {
     private static final System.Logger LOG = System.getLogger(CallLink.class.getName());
     /// The first call may have to connect, so a handle that is hardly used makes none.
@@ -148,10 +149,10 @@ public final class CallLink {
 
         boolean isReady(boolean writes, int operations) {
             if (!callsAllReads) {
-                if (!writes && readsLeft <= 0) {
+                if (!writes && operations == 1 && readsLeft <= 0) {
                     return false;
                 }
-                readsLeft = writes ? READS_AFTER_WRITE : readsLeft - operations;
+                readsLeft = writes ? READS_AFTER_WRITE : Math.max(0, readsLeft - operations);
             }
             if (!isForced() && skipped.get() > 0 && skipped.addAndGet(-operations) >= 0) {
                 return false;
