@@ -13,7 +13,7 @@ import io.leasehold.structures.internal.memory.Memory;
 /// Brings the buckets and then the blocks of several keys into the processor's cache. A lookup alone waits for one miss after the other,
 /// which is half of its time in a large map. Not thread-safe.
 final class Prefetcher {
-    static final int KEYS_MAX = 256;
+    private static final int KEYS_MAX = 256;
     private static final int LINES_PER_KEY = 4;
 
     private final ResidentMemory memory;

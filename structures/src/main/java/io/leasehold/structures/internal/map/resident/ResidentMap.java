@@ -39,7 +39,7 @@ public final class ResidentMap {
     private final BucketPair pair;
     private final BlockBuffer found = new BlockBuffer();
     private final BlockBuffer made = new BlockBuffer();
-    /// It holds four subtables, which a map that is only read does not need.
+    /// It holds the images of several subtables, which a map that is only read does not need.
     private @Nullable ResidentResizer resizer;
     private @Nullable Prefetcher prefetcher;
     private int removals;
