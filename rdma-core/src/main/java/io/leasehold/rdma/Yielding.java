@@ -18,6 +18,8 @@ public final class Yielding {
     /// A longer yield is a pause of the process, which says nothing about the next.
     private static final long COUNTED_NANOS_MAX = 8_000_000;
     private static final int ABSTENTION_MAX = 64;
+    /// A long yield recurs if it follows the last abstention within so many times its own length.
+    private static final int RECURRENCE = 16;
 
     private final LongSupplier clock;
     private final Runnable yield;
@@ -49,7 +51,7 @@ public final class Yielding {
         long took = Math.min(end - start, COUNTED_NANOS_MAX);
         // Threads that share it may all have yielded to the same computation.
         if (took > LONG_NANOS && end - abstainsUntilNanos > 0) {
-            boolean recurs = abstention >= 0 && start - abstainsUntilNanos < took;
+            boolean recurs = abstention >= 0 && start - abstainsUntilNanos < RECURRENCE * took;
             abstention = recurs ? Math.clamp(4L * abstention, 1, ABSTENTION_MAX) : 0;
             abstainsUntilNanos = end + abstention * took;
         }

@@ -32,7 +32,9 @@ final class YieldingTest {
         for (int times : new int[] {1, 4, 16, 64, 64}) {
             abstainsFor(times * LONG);
         }
-        now += LONG;
+        now += 16 * LONG - 1;
+        abstainsFor(64 * LONG);
+        now += 16 * LONG;
         assertThat(yielding.tryYield()).isTrue();
         abstainsFor(LONG);
     }

@@ -224,7 +224,7 @@ final class CallStream {
         long startNanos = heardNanos;
         boolean isTimed = !own.wasSent;
         send(now);
-        boolean hasReceived = !now.hasUnsent() && policy.await(now, poll, now.isShared() ? 1 : inFlight);
+        boolean hasReceived = !now.hasUnsent() && (now.isShared() ? policy.await(now, poll, 1) : policy.awaitSocket(now, poll, inFlight));
         while (true) {
             if (pollFailure != null) {
                 throw pollFailure;

@@ -13,7 +13,7 @@ import java.util.function.Predicate;
 /// there are cores, they park and leave the polling to the connection's thread.
 ///
 /// On busy cores a caller that parks may wait for a whole time slice. So it spins in place of the yields, long enough for the node to wake
-/// up, as long as one such spin in five gets its response.
+/// up, as long as one such spin in five gets its response. A caller that would poll a socket parks at once.
 ///
 /// Threads that share a policy may overwrite each other's estimates, which costs a poll.
 public final class WaitPolicy {
@@ -41,6 +41,7 @@ public final class WaitPolicy {
     private int skipsLeft;
     private int busyCredit;
     private int busyWaits;
+    private boolean areCoresBusy;
 
     public WaitPolicy() {
         this(SystemClock.NANOS, new Yielding()::tryYield, Runtime.getRuntime().availableProcessors());
@@ -60,7 +61,7 @@ public final class WaitPolicy {
     public <T> boolean await(T request, Predicate<T> poll, int waiters) {
         if (waiters > cores) {
             for (int i = Thread.currentThread().isVirtual() ? 0 : CROWD_YIELDS; i > 0; i--) {
-                if (!yielding.getAsBoolean()) {
+                if (!yields()) {
                     return spinOnBusyCores(request, poll);
                 }
                 if (poll.test(request)) {
@@ -70,6 +71,17 @@ public final class WaitPolicy {
             return false;
         }
         return poll.test(request) || spin(request, poll) || yieldAndPoll(request, poll);
+    }
+
+    /// As [#await], where each poll is a system call. On busy cores the process gets only its share of the time, and such polls would use
+    /// up a quarter of it.
+    public <T> boolean awaitSocket(T request, Predicate<T> poll, int waiters) {
+        return (!areCoresBusy || yields()) && await(request, poll, waiters);
+    }
+
+    private boolean yields() {
+        areCoresBusy = !yielding.getAsBoolean();
+        return !areCoresBusy;
     }
 
     private <T> boolean spin(T request, Predicate<T> poll) {
@@ -109,7 +121,7 @@ public final class WaitPolicy {
         }
         long startNanos = clock.getAsLong();
         while (clock.getAsLong() - startNanos < YIELD_NANOS) {
-            if (!yielding.getAsBoolean()) {
+            if (!yields()) {
                 return spinOnBusyCores(request, poll);
             }
             if (poll.test(request)) {

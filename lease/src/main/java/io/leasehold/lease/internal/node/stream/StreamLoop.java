@@ -22,7 +22,7 @@ import java.util.function.LongSupplier;
 /// One thread that serves any number of streams. Thread-safe.
 ///
 /// Waking it takes longer than a call, so after work it polls and yields for a time that grows while that pays. It polls sockets through
-/// the selector, and a stream in shared memory directly for as long as that is busy.
+/// the selector, and a stream in shared memory directly for as long as that is busy. On busy cores it does not poll sockets at all.
 final class StreamLoop {
     private static final System.Logger LOG = System.getLogger(StreamLoop.class.getName());
     private static final long PATIENCE_MIN_NANOS = 20_000;
@@ -47,6 +47,7 @@ final class StreamLoop {
     private long socketBusyNanos;
     private long shrunkNanos;
     private int rounds;
+    private boolean areCoresBusy;
 
     StreamLoop(String name, LongSupplier clock) throws IOException {
         this.clock = clock;
@@ -109,7 +110,10 @@ final class StreamLoop {
         if (hasWorked) {
             busyNanos = clock.getAsLong();
             patienceNanos = Math.min(PATIENCE_MAX_NANOS, patienceNanos + patienceNanos / 8);
-        } else if (nowNanos - busyNanos > patienceNanos || (pollsSockets && !yielding.tryYield())) {
+        }
+        boolean sleeps = hasWorked ? areCoresBusy && awake.isEmpty() && !yields()
+                : nowNanos - busyNanos > patienceNanos || (pollsSockets && !yields());
+        if (sleeps) {
             sleep(nowNanos);
             return;
         }
@@ -118,6 +122,11 @@ final class StreamLoop {
         } else {
             Thread.onSpinWait();
         }
+    }
+
+    private boolean yields() {
+        areCoresBusy = !yielding.tryYield();
+        return !areCoresBusy;
     }
 
     private boolean visit(long nowNanos) {

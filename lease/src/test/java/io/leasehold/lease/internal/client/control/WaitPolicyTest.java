@@ -84,6 +84,15 @@ final class WaitPolicyTest {
     }
 
     @Test
+    void onBusyCoresACallerDoesNotPollASocket() {
+        mayYield = false;
+        assertThat(policy.awaitSocket(0, _ -> (nowNanos += STEP_NANOS) < 0, 1)).as("it finds the cores busy").isFalse();
+        assertThat(policy.awaitSocket(0, _ -> true, 1)).isFalse();
+        mayYield = true;
+        assertThat(policy.awaitSocket(0, _ -> true, 1)).isTrue();
+    }
+
+    @Test
     void moreWaitsSkipTheYieldsTheMoreWereInVain() {
         for (int skips : new int[] {1, 2, 4, 8, 16, 16}) {
             assertThat(yieldsInVain()).isTrue();
