@@ -4,6 +4,8 @@ import io.leasehold.structures.internal.replicated.protocol.Answer;
 import io.leasehold.structures.internal.replicated.protocol.Edit;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.replicated.protocol.Row;
+import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -17,8 +19,10 @@ import org.jspecify.annotations.Nullable;
 final class HeldMap extends HeldTable {
     /// An entry removes at most so many expired keys, so that a wave of them does not hold up writes.
     private static final int EXPIRED_MAX = 1024;
+    private static final int SHORT_ROW_BYTES = 1024;
 
     private final NavigableSet<Expiry> expiries = new TreeSet<>(Comparator.comparingLong(Expiry::micros).thenComparing(Expiry::key));
+    private final ByteBuffer shortRow = ByteBuffer.allocate(SHORT_ROW_BYTES);
     private long count;
 
     private record Expiry(long micros, Rows.Key key) {
@@ -67,7 +71,7 @@ final class HeldMap extends HeldTable {
     }
 
     /// Makes the next edit of a command. It adds no outcome if the command has to stop before that edit.
-    private final class Editing implements UnaryOperator<byte @Nullable []> {
+    private final class Editing implements UnaryOperator<@Nullable ByteBuffer> {
         private final List<Edit> edits;
         private final Moment now;
         final List<Answer.Outcome> outcomes;
@@ -80,19 +84,21 @@ final class HeldMap extends HeldTable {
         }
 
         @Override
-        public byte @Nullable [] apply(byte @Nullable [] stored) {
+        public @Nullable ByteBuffer apply(@Nullable ByteBuffer stored) {
             Edit edit = edits.get(outcomes.size());
             // An entry that is found expired is removed, so that no one-sided read returns it afterwards.
-            byte[] row = stored != null && Row.isDue(stored, now.timeMicros) ? reindex(edit.key(), stored, null) : stored;
-            answerBytes += row != null && edit.wantsValue() ? row.length : 0;
+            ByteBuffer row = stored != null && Row.isDue(Row.expiryMicros(stored), now.timeMicros) ? reindex(edit.key(), stored, null)
+                    : stored;
+            answerBytes += row != null && edit.wantsValue() ? row.remaining() : 0;
             if (answerBytes > Operation.BATCH_BYTES && !outcomes.isEmpty()) {
                 return row;
             }
-            boolean isMet = edit.condition() == Edit.Condition.ALWAYS || edit.isMetBy(row == null ? null : Row.value(row));
-            byte[] next = row;
+            boolean isMet = edit.condition() == Edit.Condition.ALWAYS
+                    || edit.isMetBy(row == null ? null : MemorySegment.ofBuffer(row).asSlice(Row.HEADER_BYTES));
+            ByteBuffer next = row;
             if (isMet && edit.action() != Edit.Action.KEEP) {
                 next = edit.action() == Edit.Action.REMOVE ? null
-                        : Row.of(edit.lifeMicros() == 0 ? 0 : now.timeMicros + edit.lifeMicros(), edit.value());
+                        : rowOf(edit.lifeMicros() == 0 ? 0 : now.timeMicros + edit.lifeMicros(), edit.value());
                 if (!now.reserve(Rows.bytesOf(edit.key(), next) - Rows.bytesOf(edit.key(), row))) {
                     return row;
                 }
@@ -103,8 +109,14 @@ final class HeldMap extends HeldTable {
         }
     }
 
+    /// A short row lasts until the next one.
+    private ByteBuffer rowOf(long expiryMicros, byte[] value) {
+        return Row.HEADER_BYTES + value.length <= shortRow.capacity() ? shortRow.clear().putLong(expiryMicros).put(value).flip()
+                : ByteBuffer.wrap(Row.of(expiryMicros, value));
+    }
+
     /// Notes that `row` replaces `old`, and returns it.
-    private byte @Nullable [] reindex(byte[] key, byte @Nullable [] old, byte @Nullable [] row) {
+    private @Nullable ByteBuffer reindex(byte[] key, @Nullable ByteBuffer old, @Nullable ByteBuffer row) {
         if (old != null) {
             count--;
             if (Row.expiryMicros(old) != 0) {
@@ -112,20 +124,20 @@ final class HeldMap extends HeldTable {
             }
         }
         if (row != null) {
-            index(key, row);
+            index(key, Row.expiryMicros(row));
         }
         return row;
     }
 
-    private void index(byte[] key, byte[] row) {
+    private void index(byte[] key, long expiryMicros) {
         count++;
-        if (Row.expiryMicros(row) != 0) {
-            expiries.add(new Expiry(Row.expiryMicros(row), new Rows.Key(key)));
+        if (expiryMicros != 0) {
+            expiries.add(new Expiry(expiryMicros, new Rows.Key(key)));
         }
     }
 
     @Override
     void load(Supplier<byte[]> records) {
-        rows.load(records, this::index);
+        rows.load(records, (key, row) -> index(key, Row.expiryMicros(row)));
     }
 }

@@ -6,6 +6,7 @@ import io.leasehold.structures.internal.map.ReplicaTable;
 import io.leasehold.structures.internal.replicated.protocol.Decoder;
 import io.leasehold.structures.internal.replicated.protocol.Encoder;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
@@ -92,6 +93,10 @@ final class Rows {
         return row == null ? 0 : (long) OVERHEAD_BYTES + key.length + row.length;
     }
 
+    static long bytesOf(byte[] key, @Nullable ByteBuffer row) {
+        return row == null ? 0 : (long) OVERHEAD_BYTES + key.length + row.remaining();
+    }
+
     byte @Nullable [] get(byte[] key) {
         return touch(key).row;
     }
@@ -125,51 +130,61 @@ final class Rows {
     }
 
     /// Replaces the row of a key by what `change` makes of it. That runs once, returns its argument to keep the row, and must not use these
-    /// rows.
-    @SuppressWarnings("ReferenceEquality") // A change returns the same array to keep the row.
-    void update(byte[] key, UnaryOperator<byte @Nullable []> change) {
+    /// rows. Both buffers are views that last only for this call, so that a change leaves no garbage.
+    void update(byte[] key, UnaryOperator<@Nullable ByteBuffer> change) {
         if (updates % BATCH_ROWS == 0 && expected.size() - updates > 1) {
             tables.run(() -> table.prefetch(expected.subList(updates, Math.min(expected.size(), updates + BATCH_ROWS))));
         }
         updates++;
         Update update = new Update(key, change);
         // The table lacks what has been gathered.
-        if (touched.isEmpty() && tables.get(() -> table.tryUpdate(key, update))) {
+        if (touched.isEmpty() && tables.get(update)) {
             grow(update.growthBytes);
         } else {
             byte[] old = get(key);
-            byte[] row = update.apply(old);
-            if (row != old) {
-                set(key, row);
+            ByteBuffer row = update.apply(old == null ? null : ByteBuffer.wrap(old));
+            if (update.changes) {
+                set(key, row == null ? null : copyOf(row));
             }
         }
     }
 
+    private static byte[] copyOf(ByteBuffer row) {
+        return Arrays.copyOfRange(row.array(), row.arrayOffset() + row.position(), row.arrayOffset() + row.limit());
+    }
+
     /// Keeps the result of a change, since the attempt that has run it may fail to store it.
-    private final class Update implements UnaryOperator<byte @Nullable []> {
+    private final class Update implements Supplier<Boolean>, UnaryOperator<@Nullable ByteBuffer> {
         private final byte[] key;
-        private final UnaryOperator<byte @Nullable []> change;
+        private final UnaryOperator<@Nullable ByteBuffer> change;
         private boolean hasRun;
-        private byte @Nullable [] row;
+        private @Nullable ByteBuffer row;
+        boolean changes;
         long growthBytes;
 
-        Update(byte[] key, UnaryOperator<byte @Nullable []> change) {
+        Update(byte[] key, UnaryOperator<@Nullable ByteBuffer> change) {
             this.key = key;
             this.change = change;
         }
 
         @Override
-        @SuppressWarnings("ReferenceEquality") // A change returns the same array to keep the row.
-        public byte @Nullable [] apply(byte @Nullable [] stored) {
+        public Boolean get() {
+            return table.tryUpdate(key, this);
+        }
+
+        @Override
+        @SuppressWarnings("ReferenceEquality") // A change returns the same buffer to keep the row.
+        public @Nullable ByteBuffer apply(@Nullable ByteBuffer stored) {
             if (!hasRun) {
                 hasRun = true;
                 row = change.apply(stored);
+                changes = row != stored;
                 growthBytes = bytesOf(key, row) - bytesOf(key, stored);
-                if (row != stored) {
-                    keepForImage(key, stored);
+                if (changes && before != null) {
+                    keepForImage(key, stored == null ? null : copyOf(stored));
                 }
             }
-            return row;
+            return changes ? row : stored;
         }
     }
 

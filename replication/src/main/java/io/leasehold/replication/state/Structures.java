@@ -30,6 +30,8 @@ public final class Structures extends Contents {
     private final Map<Integer, Held> bySlot = new ConcurrentSkipListMap<>();
     private final RangeSet<Integer> dropped = TreeRangeSet.create();
     private final Set<Held> touched = new LinkedHashSet<>();
+    /// One of those.
+    private @Nullable Held latest;
     /// No structure has anything due before this.
     private volatile long dueMicros = Long.MAX_VALUE;
 
@@ -96,10 +98,20 @@ public final class Structures extends Contents {
 
     @Override
     void expect(Command command) {
-        if (command.operation() instanceof Operation.Edits edits && bySlot.get(command.slot()) instanceof HeldMap map) {
+        if (command.operation() instanceof Operation.Edits edits && touch(command.slot()) instanceof HeldMap map) {
             map.expect(edits.edits());
-            touched.add(map);
         }
+    }
+
+    /// Most items of an entry are for one structure.
+    private @Nullable Held touch(int slot) {
+        if (latest == null || latest.origin.slot() != slot) {
+            latest = bySlot.get(slot);
+            if (latest != null) {
+                touched.add(latest);
+            }
+        }
+        return latest;
     }
 
     @Override
@@ -109,12 +121,11 @@ public final class Structures extends Contents {
             remove(slot);
             return new Answer.Value(0);
         }
-        Held held = bySlot.get(slot);
+        Held held = touch(slot);
         if (held == null) {
             // The leader attaches a structure before its first command, so only a lack of room leaves a slot empty.
             return dropped.contains(slot) ? new Answer.Missing("it was destroyed") : new Answer.Full();
         }
-        touched.add(held);
         return held.execute(operation, now);
     }
 
@@ -131,6 +142,7 @@ public final class Structures extends Contents {
         Held held = bySlot.remove(slot);
         if (held != null) {
             touched.remove(held);
+            latest = null;
             tables.noteGrowth(-EMPTY_BYTES);
             held.destroy();
         }
@@ -143,6 +155,7 @@ public final class Structures extends Contents {
             dueMicros = Math.min(dueMicros, held.dueMicros());
         }
         touched.clear();
+        latest = null;
     }
 
     @Override

@@ -16,6 +16,7 @@ import io.leasehold.structures.internal.map.state.MapCodecs;
 import io.leasehold.structures.internal.map.state.MapContext;
 import io.leasehold.structures.internal.memory.leased.LeaseTerms;
 import io.leasehold.structures.internal.memory.leased.LeasedMemory;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.BitSet;
 import java.util.List;
@@ -73,8 +74,8 @@ public final class ReplicaTable implements AutoCloseable {
     }
 
     /// Replaces the row of `key` by what `change` makes of it, if the resident engine does that by itself. `change` returns its argument to
-    /// keep the row. It may have run even if the result is false.
-    public boolean tryUpdate(byte[] key, UnaryOperator<byte @Nullable []> change) {
+    /// keep the row. It may have run even if the result is false. Both buffers are views of arrays, and neither side keeps them.
+    public boolean tryUpdate(byte[] key, UnaryOperator<@Nullable ByteBuffer> change) {
         return resident != null && resident.tryUpdate(key, change);
     }
 

@@ -9,6 +9,7 @@ import io.leasehold.structures.internal.handle.StructureCalls;
 import io.leasehold.structures.internal.map.layout.BlockBuffer;
 import io.leasehold.structures.internal.map.resident.ResidentMap;
 import io.leasehold.structures.internal.map.state.MapCodecs;
+import java.nio.ByteBuffer;
 import java.util.BitSet;
 import java.util.List;
 import java.util.function.Supplier;
@@ -67,15 +68,17 @@ final class ResidentRows {
 
     /// Reads the row of `key`, and returns whether [#found()] has the result.
     boolean tryGet(byte[] key) {
-        return visit(view -> lookUp(view, key));
+        return visit(view -> {
+            BlockBuffer block = lookUp(view, key, true);
+            found = block == null ? null : block.copyOfValue();
+            return true;
+        });
     }
 
-    private boolean lookUp(ResidentMemory view, byte[] key) {
+    private @Nullable BlockBuffer lookUp(ResidentMemory view, byte[] key, boolean withRow) {
         ResidentMap rows = mapIn(view);
         rows.key(key, 0, key.length);
-        BlockBuffer block = rows.find(true);
-        found = block == null ? null : block.copyOfValue();
-        return true;
+        return rows.find(withRow);
     }
 
     byte @Nullable [] found() {
@@ -84,12 +87,14 @@ final class ResidentRows {
 
     /// Replaces the row of `key` by what `change` makes of it, with one lookup. Returns false if it has left the row as it was instead,
     /// whether or not `change` has run.
-    @SuppressWarnings("ReferenceEquality") // A change returns the same array to keep the row.
-    boolean tryUpdate(byte[] key, UnaryOperator<byte @Nullable []> change) {
+    @SuppressWarnings("ReferenceEquality") // A change returns the same buffer to keep the row.
+    boolean tryUpdate(byte[] key, UnaryOperator<@Nullable ByteBuffer> change) {
         return visit(view -> {
-            lookUp(view, key);
-            byte[] row = change.apply(found);
-            return row == found || store(mapIn(view), key, row);
+            BlockBuffer block = lookUp(view, key, true);
+            ByteBuffer stored = block == null ? null : block.value();
+            ByteBuffer row = change.apply(stored);
+            return row == stored || (row == null ? remove(mapIn(view))
+                    : store(mapIn(view), key, row.array(), row.arrayOffset() + row.position(), row.remaining()));
         });
     }
 
@@ -110,13 +115,11 @@ final class ResidentRows {
 
     private boolean trySet(byte[] key, byte @Nullable [] row, @Nullable BitSet present, int bit) {
         return visit(view -> {
-            ResidentMap table = mapIn(view);
-            table.key(key, 0, key.length);
-            if (table.find(false) != null && present != null) {
+            if (lookUp(view, key, false) != null && present != null) {
                 present.set(bit);
                 return true;
             }
-            return store(table, key, row);
+            return row == null ? remove(mapIn(view)) : store(mapIn(view), key, row, 0, row.length);
         });
     }
 
@@ -127,18 +130,21 @@ final class ResidentRows {
         return has;
     }
 
-    /// Changes the key that `table` has just looked up.
-    private boolean store(ResidentMap table, byte[] key, byte @Nullable [] row) {
+    /// Removes the key that `table` has just looked up.
+    private boolean remove(ResidentMap table) {
         hasWritten = true;
-        if (row == null) {
-            boolean isGone = table.tryRemove();
-            table.mergeNowAndThen();
-            return isGone;
-        }
-        if (key.length + row.length > StructureCalls.ENTRY_BYTES_MAX) {
+        boolean isGone = table.tryRemove();
+        table.mergeNowAndThen();
+        return isGone;
+    }
+
+    /// Stores a row under the key that `table` has just looked up.
+    private boolean store(ResidentMap table, byte[] key, byte[] row, int at, int length) {
+        hasWritten = true;
+        if (key.length + length > StructureCalls.ENTRY_BYTES_MAX) {
             return false;
         }
-        table.value(row, 0, row.length, 0);
+        table.value(row, at, length, 0);
         for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
             if (table.hasMemory() && table.tryStore()) {
                 return true;

@@ -14,6 +14,7 @@ public final class BlockBuffer {
     private final CRC32C check = new CRC32C();
     private byte[] bytes = {};
     private ByteBuffer fields = ByteBuffer.wrap(bytes);
+    private ByteBuffer value = ByteBuffer.wrap(bytes);
     private int length;
     private int keyBytes;
     private int valueBytes;
@@ -31,6 +32,7 @@ public final class BlockBuffer {
         if (bytes.length < length) {
             bytes = new byte[Integer.highestOneBit(length) * 2];
             fields = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
+            value = ByteBuffer.wrap(bytes);
         }
     }
 
@@ -120,6 +122,11 @@ public final class BlockBuffer {
 
     public void putValue(ByteBuffer into) {
         into.put(bytes, HEADER_BYTES + keyBytes, valueBytes);
+    }
+
+    /// A view of the value, until the next block.
+    public ByteBuffer value() {
+        return value.limit(blockBytes()).position(HEADER_BYTES + keyBytes);
     }
 
     public byte[] copyOfValue() {

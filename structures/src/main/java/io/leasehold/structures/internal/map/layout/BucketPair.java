@@ -181,10 +181,9 @@ public final class BucketPair {
 
     private int occupied(int start) {
         int occupied = 0;
-        for (int i = start; i < start + SubtableShape.COMBINED_WORDS; i++) {
-            if (!SubtableShape.isHeader(i) && !SlotWord.isEmpty(words[i])) {
-                occupied++;
-            }
+        for (int slot = start + 1; slot < start + SubtableShape.BUCKET_WORDS; slot++) {
+            // A branch for each slot would often be mispredicted.
+            occupied += Long.signum(SlotWord.block(words[slot])) + Long.signum(SlotWord.block(words[slot + SubtableShape.BUCKET_WORDS]));
         }
         return occupied;
     }

@@ -61,7 +61,9 @@ final class ResidentResizer {
         long header = HeaderWord.moved(first.depth, write(2));
         first.forward(header);
         first.flipAndRetire(header);
-        StructureEvents.split(event, memory.name(), first.depth, SubtableShape.entries(first.words));
+        if (event != null) {
+            StructureEvents.split(event, memory.name(), first.depth, SubtableShape.entries(first.words));
+        }
     }
 
     private void requireAtomics(int subtables) {

@@ -27,9 +27,16 @@ public final class Row {
         return Longs.fromByteArray(row);
     }
 
+    public static long expiryMicros(ByteBuffer row) {
+        return row.getLong(row.position());
+    }
+
     public static boolean isDue(byte[] row, long timeMicros) {
-        long expiry = expiryMicros(row);
-        return expiry != 0 && expiry <= timeMicros;
+        return isDue(expiryMicros(row), timeMicros);
+    }
+
+    public static boolean isDue(long expiryMicros, long timeMicros) {
+        return expiryMicros != 0 && expiryMicros <= timeMicros;
     }
 
     /// How much longer a row lives that is not due; 0 if it does not expire.
@@ -44,5 +51,9 @@ public final class Row {
 
     public static byte[] copyOfValue(byte[] row) {
         return Arrays.copyOfRange(row, HEADER_BYTES, row.length);
+    }
+
+    public static byte[] copyOfValue(ByteBuffer row) {
+        return Arrays.copyOfRange(row.array(), row.arrayOffset() + row.position() + HEADER_BYTES, row.arrayOffset() + row.limit());
     }
 }
