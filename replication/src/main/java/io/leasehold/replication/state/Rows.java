@@ -9,7 +9,6 @@ import io.leasehold.structures.internal.replicated.protocol.Spec;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -266,28 +265,57 @@ final class Rows {
         return new Encoder().bytes(key).bytes(row).toBytes();
     }
 
-    /// Reads the records of an image, and shows each key to `index` once.
-    void load(Supplier<byte[]> records, BiConsumer<byte[], byte[]> index) {
-        List<byte[]> keys = new ArrayList<>();
-        List<byte[]> rows = new ArrayList<>();
-        for (boolean hasMore = true; hasMore; keys.clear(), rows.clear()) {
-            for (long bytes = 0; hasMore && keys.size() < BATCH_ROWS && bytes < TOUCHED_BYTES_MAX;) {
+    /// Reads the records of an image, and shows each key to `index` once, with a view of its row.
+    void load(Supplier<byte[]> records, BiConsumer<byte[], ByteBuffer> index) {
+        Loading loading = new Loading(index);
+        for (boolean hasMore = true; hasMore; flush()) {
+            hasMore = loading.readBatch(records);
+            loading.addBatch();
+        }
+    }
+
+    /// Adds the rows of an image, a batch at a time. A key that has a row keeps it.
+    private final class Loading implements UnaryOperator<@Nullable ByteBuffer> {
+        private final BiConsumer<byte[], ByteBuffer> index;
+        private final List<ByteBuffer> rows = new ArrayList<>();
+        private int next;
+
+        Loading(BiConsumer<byte[], ByteBuffer> index) {
+            this.index = index;
+        }
+
+        /// Returns whether more records follow.
+        boolean readBatch(Supplier<byte[]> records) {
+            rows.clear();
+            for (long bytes = 0; rows.size() < BATCH_ROWS && bytes < TOUCHED_BYTES_MAX;) {
                 byte[] record = records.get();
-                hasMore = record.length > 0 && Decoder.read(record, in -> keys.add(in.bytes()) && rows.add(in.bytes()));
+                if (record.length == 0) {
+                    return false;
+                }
+                rows.add(Decoder.read(record, this::decode));
                 bytes += record.length;
             }
-            BitSet present = new BitSet();
-            int added = tables.get(() -> table.addSome(keys, rows, present));
-            for (int i = 0; i < keys.size(); i++) {
-                if (i < added && !present.get(i)) {
-                    grow(bytesOf(keys.get(i), rows.get(i)));
-                    index.accept(keys.get(i), rows.get(i));
-                } else if (i >= added && get(keys.get(i)) == null) {
-                    set(keys.get(i), rows.get(i));
-                    index.accept(keys.get(i), rows.get(i));
-                }
+            return true;
+        }
+
+        private ByteBuffer decode(Decoder in) {
+            expect(in.bytes());
+            return in.view();
+        }
+
+        void addBatch() {
+            for (next = 0; next < rows.size(); next++) {
+                update(expected.get(next), this);
             }
-            flush();
+        }
+
+        @Override
+        public ByteBuffer apply(@Nullable ByteBuffer stored) {
+            if (stored != null) {
+                return stored;
+            }
+            index.accept(expected.get(next), rows.get(next));
+            return rows.get(next);
         }
     }
 

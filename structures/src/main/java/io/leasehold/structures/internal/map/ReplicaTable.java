@@ -18,7 +18,6 @@ import io.leasehold.structures.internal.memory.leased.LeaseTerms;
 import io.leasehold.structures.internal.memory.leased.LeasedMemory;
 import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.BitSet;
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.function.UnaryOperator;
@@ -88,19 +87,11 @@ public final class ReplicaTable implements AutoCloseable {
 
     /// Stores each row under its key, or removes the key if the row is `null`. The keys must differ.
     public void setAll(List<byte[]> keys, List<byte @Nullable []> rows) {
-        int done = resident == null || keys.isEmpty() ? 0 : resident.setAll(keys, rows, null);
+        int done = resident == null || keys.isEmpty() ? 0 : resident.setAll(keys, rows);
         if (done < keys.size()) {
             runAll(keys.subList(done, keys.size()), rows.stream().skip(done)
                     .map(row -> row == null ? Change.delete(MapCodecs.ROWS) : Change.set(MapCodecs.ROWS, row, 0)).toList());
         }
-    }
-
-    /// Stores rows under keys that have none, as far as the resident engine does that by itself.
-    ///
-    /// @param present gets the bit of each key that had a row
-    /// @return how many of the first keys it has dealt with
-    public int addSome(List<byte[]> keys, List<byte[]> rows, BitSet present) {
-        return resident == null ? 0 : resident.setAll(keys, rows, present);
     }
 
     /// Ends a series of changes. The handle counts as a writer for those of the resident engine too, since the node compacts a table when

@@ -10,7 +10,6 @@ import io.leasehold.structures.internal.map.layout.BlockBuffer;
 import io.leasehold.structures.internal.map.resident.ResidentMap;
 import io.leasehold.structures.internal.map.state.MapCodecs;
 import java.nio.ByteBuffer;
-import java.util.BitSet;
 import java.util.List;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -98,27 +97,21 @@ final class ResidentRows {
         });
     }
 
-    /// Stores each row under its key, or removes the key if the row is `null`.
-    ///
-    /// @param present if not `null`, a key that has a row keeps it, and gets its bit here
-    /// @return for how many of the first keys it has done that
-    int setAll(List<byte[]> keys, List<? extends byte @Nullable []> rows, @Nullable BitSet present) {
+    /// Stores each row under its key, or removes the key if the row is `null`. Returns for how many of the first keys it has done that.
+    int setAll(List<byte[]> keys, List<? extends byte @Nullable []> rows) {
         if (keys.size() > 1) {
             prefetch(keys);
         }
         int done = 0;
-        while (done < keys.size() && trySet(keys.get(done), rows.get(done), present, done)) {
+        while (done < keys.size() && trySet(keys.get(done), rows.get(done))) {
             done++;
         }
         return done;
     }
 
-    private boolean trySet(byte[] key, byte @Nullable [] row, @Nullable BitSet present, int bit) {
+    private boolean trySet(byte[] key, byte @Nullable [] row) {
         return visit(view -> {
-            if (lookUp(view, key, false) != null && present != null) {
-                present.set(bit);
-                return true;
-            }
+            lookUp(view, key, false);
             return row == null ? remove(mapIn(view)) : store(mapIn(view), key, row, 0, row.length);
         });
     }

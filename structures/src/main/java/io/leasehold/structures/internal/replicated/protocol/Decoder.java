@@ -66,6 +66,14 @@ public final class Decoder {
         return value;
     }
 
+    /// As [#bytes()], without a copy.
+    public ByteBuffer view() {
+        int length = i32();
+        ByteBuffer view = require(length).slice(buffer.position(), length);
+        buffer.position(buffer.position() + length);
+        return view;
+    }
+
     public String text() {
         return new String(bytes(), StandardCharsets.UTF_8);
     }
