@@ -166,6 +166,23 @@ final class HeapSweepTest {
     }
 
     @Test
+    void anIdleHeapIsCompactedOnlyIfThatFreesAnEighthOfIt() {
+        List<Extent> blocks;
+        try (HeapWriter writer = registered(heap, () -> { })) {
+            blocks = Stream.generate(() -> allocate(writer)).limit(10).toList();
+        }
+        for (int sparse = 1; sparse <= 2; sparse++) {
+            try (HeapWriter writer = registered(heap, () -> { })) {
+                writer.heap().retire(List.of(new Extent(blocks.get(2 * sparse).address(), BLOCK_BYTES * 7 / 8)));
+            }
+            try (HeapSweep sweep = heap.sweep(false)) {
+                assertThat(sweep.sparseChunks()).hasSize(sparse == 1 ? 0 : 2);
+                sweep.skip();
+            }
+        }
+    }
+
+    @Test
     void aSparseHeapThatHadNoRoomAtItsLastSweepIsSweptAgainWhenMemoryIsShort() {
         List<Lease> leases;
         try (HeapWriter writer = registered(heap, () -> { })) {

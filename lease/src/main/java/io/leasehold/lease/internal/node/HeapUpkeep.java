@@ -50,6 +50,8 @@ final class HeapUpkeep {
     private static final long SMALL_BYTES = 128 << 10;
     private static final double SPARSE_WHEN_SHORT = 0.5;
     private static final double SPARSE_WHEN_IDLE = 0.25;
+    /// Compaction walks the whole structure, so it has to free this part of an idle heap.
+    private static final int IDLE_GAIN_PART = 8;
 
     private final Map<Long, NodeHeap> heaps;
     private final Shortage shortage;
@@ -161,8 +163,12 @@ final class HeapUpkeep {
         if (isShort && (isUrgent || heap.quarantinedBytes() > heap.chunkBytes() / 2)) {
             shortage.reclaimAll(heap);
         }
-        boolean drains = isShort || !heap.users().hasWriters();
-        List<Range> sparse = drains ? heap.drain(isShort ? SPARSE_WHEN_SHORT : SPARSE_WHEN_IDLE, ControlCodec.RANGES_MAX) : List.of();
+        List<Range> sparse = List.of();
+        if (isShort) {
+            sparse = heap.drain(SPARSE_WHEN_SHORT, 0, ControlCodec.RANGES_MAX);
+        } else if (!heap.users().hasWriters()) {
+            sparse = heap.drain(SPARSE_WHEN_IDLE, heap.chunkBytes() / IDLE_GAIN_PART, ControlCodec.RANGES_MAX);
+        }
         sweeps.put(heap, new Sweep(++lastSweep, session.id, hasGarbage, hasGarbage || !sparse.isEmpty(), clock.getAsLong()));
         return new SweepBegun(lastSweep, hasGarbage, sparse);
     }

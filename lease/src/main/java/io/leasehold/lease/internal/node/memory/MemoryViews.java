@@ -6,7 +6,8 @@ import java.nio.ByteOrder;
 import java.nio.LongBuffer;
 
 /// A node's memory as NIO buffers, because a `MemorySegment` is slow until the optimising compiler has reached its caller. A buffer holds
-/// less than 2 GiB, so one begins at each GiB, and an access may be almost that long. Offsets are multiples of 8. Thread-safe.
+/// less than 2 GiB, so one begins at each GiB, and an access may be almost that long. Offsets are multiples of 8, so bulk copies keep
+/// words whole, as the JDK's `Unsafe.copyMemory` promises. Thread-safe.
 final class MemoryViews {
     private static final int VIEW_SHIFT = 30;
     private static final int IN_VIEW = (1 << VIEW_SHIFT) - 1;

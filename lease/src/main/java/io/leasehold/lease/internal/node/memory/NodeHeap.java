@@ -414,17 +414,22 @@ public final class NodeHeap {
     }
 
     /// Allocates no more from the sparsest chunks, and returns those of them that hold blocks.
-    public List<Range> drain(double livePartMax, int countMax) {
-        List<Range> sparse = new ArrayList<>();
+    ///
+    /// @param gainBytesMin if moving those blocks would free less, it takes only empty chunks
+    public List<Range> drain(double livePartMax, long gainBytesMin, int countMax) {
+        List<HeapChunk> chosen = new ArrayList<>();
         for (HeapKind kind : HeapKind.values()) {
-            for (HeapChunk chunk : sparsest(kind, livePartMax, countMax - sparse.size())) {
-                setDraining(chunk, true);
-                if (chunk.allocatedBytes() > 0) {
-                    sparse.add(new Range(chunk.space.offset(), chunk.bytes()));
-                }
-            }
+            chosen.addAll(sparsest(kind, livePartMax, countMax - holdingBlocks(chosen).size()));
         }
-        return sparse;
+        if (holdingBlocks(chosen).stream().mapToLong(chunk -> chunk.bytes() - chunk.allocatedBytes()).sum() < gainBytesMin) {
+            chosen.removeIf(chunk -> chunk.allocatedBytes() > 0);
+        }
+        chosen.forEach(chunk -> setDraining(chunk, true));
+        return holdingBlocks(chosen).stream().map(chunk -> new Range(chunk.space.offset(), chunk.bytes())).toList();
+    }
+
+    private static List<HeapChunk> holdingBlocks(List<HeapChunk> chunks) {
+        return chunks.stream().filter(chunk -> chunk.allocatedBytes() > 0).toList();
     }
 
     /// Whether [#drain] would choose a chunk.
