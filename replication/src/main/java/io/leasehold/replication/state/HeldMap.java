@@ -4,7 +4,6 @@ import io.leasehold.structures.internal.replicated.protocol.Answer;
 import io.leasehold.structures.internal.replicated.protocol.Edit;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.replicated.protocol.Row;
-import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -22,6 +21,7 @@ final class HeldMap extends HeldTable {
     private static final int SHORT_ROW_BYTES = 1024;
 
     private final NavigableSet<Expiry> expiries = new TreeSet<>(Comparator.comparingLong(Expiry::micros).thenComparing(Expiry::key));
+    /// Holds the new row of one edit after the other.
     private final ByteBuffer shortRow = ByteBuffer.allocate(SHORT_ROW_BYTES);
     private long count;
 
@@ -87,18 +87,16 @@ final class HeldMap extends HeldTable {
         public @Nullable ByteBuffer apply(@Nullable ByteBuffer stored) {
             Edit edit = edits.get(outcomes.size());
             // An entry that is found expired is removed, so that no one-sided read returns it afterwards.
-            ByteBuffer row = stored != null && Row.isDue(Row.expiryMicros(stored), now.timeMicros) ? reindex(edit.key(), stored, null)
-                    : stored;
+            ByteBuffer row = stored != null && Row.isDue(stored, now.timeMicros) ? reindex(edit.key(), stored, null) : stored;
             answerBytes += row != null && edit.wantsValue() ? row.remaining() : 0;
             if (answerBytes > Operation.BATCH_BYTES && !outcomes.isEmpty()) {
                 return row;
             }
-            boolean isMet = edit.condition() == Edit.Condition.ALWAYS
-                    || edit.isMetBy(row == null ? null : MemorySegment.ofBuffer(row).asSlice(Row.HEADER_BYTES));
+            boolean isMet = edit.condition() == Edit.Condition.ALWAYS || edit.isMetBy(row == null ? null : Row.value(row));
             ByteBuffer next = row;
             if (isMet && edit.action() != Edit.Action.KEEP) {
                 next = edit.action() == Edit.Action.REMOVE ? null
-                        : rowOf(edit.lifeMicros() == 0 ? 0 : now.timeMicros + edit.lifeMicros(), edit.value());
+                        : Row.of(edit.lifeMicros() == 0 ? 0 : now.timeMicros + edit.lifeMicros(), edit.value(), shortRow);
                 if (!now.reserve(Rows.bytesOf(edit.key(), next) - Rows.bytesOf(edit.key(), row))) {
                     return row;
                 }
@@ -107,12 +105,6 @@ final class HeldMap extends HeldTable {
             outcomes.add(new Answer.Outcome(row != null, isMet, row != null && edit.wantsValue() ? Row.copyOfValue(row) : Edit.NOTHING));
             return next;
         }
-    }
-
-    /// A short row lasts until the next one.
-    private ByteBuffer rowOf(long expiryMicros, byte[] value) {
-        return Row.HEADER_BYTES + value.length <= shortRow.capacity() ? shortRow.clear().putLong(expiryMicros).put(value).flip()
-                : ByteBuffer.wrap(Row.of(expiryMicros, value));
     }
 
     /// Notes that `row` replaces `old`, and returns it.

@@ -23,6 +23,12 @@ public final class Row {
         return row;
     }
 
+    /// Returns the row in `reused` if it fits there, and else in a new buffer.
+    public static ByteBuffer of(long expiryMicros, byte[] value, ByteBuffer reused) {
+        return HEADER_BYTES + value.length <= reused.capacity() ? reused.clear().putLong(expiryMicros).put(value).flip()
+                : ByteBuffer.wrap(of(expiryMicros, value));
+    }
+
     public static long expiryMicros(byte[] row) {
         return Longs.fromByteArray(row);
     }
@@ -35,7 +41,11 @@ public final class Row {
         return isDue(expiryMicros(row), timeMicros);
     }
 
-    public static boolean isDue(long expiryMicros, long timeMicros) {
+    public static boolean isDue(ByteBuffer row, long timeMicros) {
+        return isDue(expiryMicros(row), timeMicros);
+    }
+
+    private static boolean isDue(long expiryMicros, long timeMicros) {
         return expiryMicros != 0 && expiryMicros <= timeMicros;
     }
 
@@ -47,6 +57,10 @@ public final class Row {
     /// A view of the value.
     public static MemorySegment value(byte[] row) {
         return MemorySegment.ofArray(row).asSlice(HEADER_BYTES);
+    }
+
+    public static MemorySegment value(ByteBuffer row) {
+        return MemorySegment.ofBuffer(row).asSlice(HEADER_BYTES);
     }
 
     public static byte[] copyOfValue(byte[] row) {
