@@ -129,7 +129,7 @@ final class Rows {
     }
 
     /// Replaces the row of a key by what `change` makes of it. That runs once, returns its argument to keep the row, and must not use these
-    /// rows. Both buffers are views that last only for this call, so that a change leaves no garbage.
+    /// rows. Both buffers are views that last only for this call, so that a short row needs no array of its own.
     void update(byte[] key, UnaryOperator<@Nullable ByteBuffer> change) {
         if (updates % BATCH_ROWS == 0 && expected.size() - updates > 1) {
             tables.run(() -> table.prefetch(expected.subList(updates, Math.min(expected.size(), updates + BATCH_ROWS))));

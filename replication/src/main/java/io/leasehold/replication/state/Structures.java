@@ -30,7 +30,7 @@ public final class Structures extends Contents {
     private final Map<Integer, Held> bySlot = new ConcurrentSkipListMap<>();
     private final RangeSet<Integer> dropped = TreeRangeSet.create();
     private final Set<Held> touched = new LinkedHashSet<>();
-    /// One of those.
+    /// The structure that [#touch] has found last in this entry.
     private @Nullable Held latest;
     /// No structure has anything due before this.
     private volatile long dueMicros = Long.MAX_VALUE;

@@ -62,6 +62,7 @@ final class ResidentResizer {
         first.forward(header);
         first.flipAndRetire(header);
         if (event != null) {
+            // Only a recording is worth the count.
             StructureEvents.split(event, memory.name(), first.depth, SubtableShape.entries(first.words));
         }
     }
