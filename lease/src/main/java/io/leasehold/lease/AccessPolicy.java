@@ -4,12 +4,22 @@ import java.util.Set;
 
 /// Decides what a client may do at a memory node, beyond what the node decides by itself (no session touches another's memory).
 ///
-/// Called on the node's control thread: it must be quick. One that throws, even an [Error], has refused. A [DurableNode] also calls it on
-/// other threads.
+/// Called on the node's control thread unless it [is concurrent][#isConcurrent]: it must be quick. One that throws, even an [Error], has
+/// refused. A [DurableNode] also calls it on other threads.
 @FunctionalInterface
 public interface AccessPolicy {
     /// Every principal may do everything.
-    AccessPolicy ALLOW_ALL = (_, _, _) -> true;
+    AccessPolicy ALLOW_ALL = new AccessPolicy() {
+        @Override
+        public boolean allows(String principal, Target target, Set<AccessRight> rights) {
+            return true;
+        }
+
+        @Override
+        public boolean isConcurrent() {
+            return true;
+        }
+    };
 
     /// The principal under which the members of a durable cluster reach each other, and a node's monitor reads the names.
     String NODE_PRINCIPAL = "leasehold-node";
@@ -51,5 +61,11 @@ public interface AccessPolicy {
     /// How much a principal may hold at the node. The node asks again about once a second while the principal holds anything.
     default Quota quota(String principal) {
         return Quota.UNLIMITED;
+    }
+
+    /// Whether any number of threads may call [#allows] at once, and it never blocks. The node then grants a lease on the thread that has
+    /// read the request, which is several times faster. It asks once, when it starts.
+    default boolean isConcurrent() {
+        return false;
     }
 }

@@ -1,5 +1,6 @@
 package io.leasehold.lease;
 
+import com.google.common.base.Preconditions;
 import io.leasehold.lease.call.CallProvider;
 import io.leasehold.lease.internal.membership.Registration;
 import io.leasehold.lease.internal.node.NodeControl;
@@ -25,8 +26,8 @@ import org.jspecify.annotations.Nullable;
 
 /// A memory node: owns memory, grants leases on it, revokes them in time, and takes no part in reading and writing.
 ///
-/// One thread of its own decides everything; it is busy only while clients ask for leases or memory, and when leases end.
-/// Thread-safe.
+/// Its [server threads][NodeSettings.Builder#threads] grant and end leases, and its control thread decides the rest. They are busy only
+/// while clients ask for leases or memory, and when leases end. Thread-safe.
 public final class MemoryNode implements AutoCloseable {
     private static final long STOP_TIMEOUT_MILLIS = 10_000;
     private static final long COUNTS_TIMEOUT_MILLIS = 10_000;
@@ -70,7 +71,15 @@ public final class MemoryNode implements AutoCloseable {
     ///
     /// @throws io.leasehold.rdma.RdmaException if the device has less than the options ask for, or listens already
     public static MemoryNode start(RdmaDevice device, NodeOptions options) {
-        return start(device, false, options, NodeSettings.DEFAULTS, null);
+        return start(device, options, NodeSettings.DEFAULTS);
+    }
+
+    /// As [#start(RdmaDevice, NodeOptions)], with settings. The device decides about TLS.
+    ///
+    /// @throws IllegalArgumentException if the settings have TLS, or the pools do not fit the memory
+    public static MemoryNode start(RdmaDevice device, NodeOptions options, NodeSettings settings) {
+        Preconditions.checkArgument(!settings.tls().isEnabled(), "open the device with TLS, and leave it out of the settings");
+        return start(device, false, options, settings, null);
     }
 
     /// Starts the node of a [DurableNode], which tells its clients that `replication` serves replicated structures. Programs use
@@ -83,7 +92,7 @@ public final class MemoryNode implements AutoCloseable {
             @Nullable CallProvider replication) {
         // The device may bring the first client before the rest of the node is made.
         CompletableFuture<NodeControl> ready = new CompletableFuture<>();
-        NodeFabric.Limits limits = new NodeFabric.Limits(LeaseRegister.ROUND_MAX, ControlConnection.COMPLETIONS_MAX);
+        NodeFabric.Limits limits = new NodeFabric.Limits(LeaseRegister.ROUND_MAX, ControlConnection.COMPLETIONS_MAX, settings.threads());
         NodeFabric fabric = NodeFabric.open(device, owned, options, limits, request -> ready.join().onRequest(request));
         FileWatch files = new FileWatch();
         try {
@@ -138,7 +147,7 @@ public final class MemoryNode implements AutoCloseable {
 
     /// What the leases of this node rest on.
     public LeaseBacking backing() {
-        return fabric.backing().kind();
+        return fabric.backing();
     }
 
     /// Registers the node on the board of its cluster, with a sign of life every `period`, until the result is closed.

@@ -30,6 +30,7 @@ enum NodeFlag {
             + "db1:7471,db2:7471,db3:7471. The node listens at its own, unless --host or --port is given"),
     ELECTION_TIMEOUT("TIME", "with --data: how long a member waits for its leader before it calls an election (500ms);\n"
             + "give all members the same, at least five times as long as a slow sync takes"),
+    THREADS("N", "server threads, which grant leases (one for every two cores, at most 8)"),
     MAX_SESSIONS("N", "most sessions at once (1024)"),
     MAX_LEASES("N", "most leases at once (65536)"),
     MAX_LEASES_PER_SESSION("N", "most leases of one session (16384)"),

@@ -13,7 +13,7 @@ import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/// How clients reach a node, which pools it has and when it calls an election, beyond its [NodeOptions]. Immutable.
+/// How clients reach a node, which threads and pools it has and when it calls an election, beyond its [NodeOptions]. Immutable.
 public final class NodeSettings {
     /// No TLS and no pools, and clients dial the address at which the node listens.
     public static final NodeSettings DEFAULTS = builder().build();
@@ -22,12 +22,14 @@ public final class NodeSettings {
     private final @Nullable HostPort advertised;
     private final List<PoolSize> pools;
     private final Duration electionTimeout;
+    private final int threads;
 
     private NodeSettings(Builder builder) {
         tls = builder.tls;
         advertised = builder.advertised;
         pools = List.copyOf(builder.pools.values());
         electionTimeout = builder.electionTimeout;
+        threads = builder.threads;
     }
 
     /// Returns a builder with the defaults.
@@ -50,6 +52,11 @@ public final class NodeSettings {
         return electionTimeout;
     }
 
+    /// See [Builder#threads].
+    public int threads() {
+        return threads;
+    }
+
     List<PoolSize> pools() {
         return pools;
     }
@@ -63,12 +70,15 @@ public final class NodeSettings {
     /// Collects the settings. Not thread-safe.
     public static final class Builder {
         private static final int POOLS_MAX = 64;
+        private static final int THREADS_MAX = 64;
+        private static final int USUAL_THREADS_MAX = 8;
         private static final Range<Duration> ELECTION_TIMEOUTS = Range.closed(Duration.ofMillis(100), Duration.ofSeconds(30));
 
         private final Map<String, PoolSize> pools = new LinkedHashMap<>();
         private Tls tls = Tls.NONE;
         private @Nullable HostPort advertised;
         private Duration electionTimeout = Duration.ofMillis(500);
+        private int threads = Math.clamp(Runtime.getRuntime().availableProcessors() / 2, 1, USUAL_THREADS_MAX);
 
         private Builder() {
         }
@@ -111,6 +121,16 @@ public final class NodeSettings {
         public Builder electionTimeout(Duration timeout) {
             Preconditions.checkArgument(ELECTION_TIMEOUTS.contains(timeout), "the election timeout must be from 100ms to 30s");
             electionTimeout = timeout;
+            return this;
+        }
+
+        /// Sets the number of server threads, among which the node divides its sessions. Each grants the leases of its own, and on the
+        /// software fabric also serves their one-sided operations. The default is one for every two cores, and at most 8.
+        ///
+        /// @param count 1 to 64
+        public Builder threads(int count) {
+            Preconditions.checkArgument(count >= 1 && count <= THREADS_MAX, "a node has 1 to %s server threads", THREADS_MAX);
+            threads = count;
             return this;
         }
 

@@ -42,6 +42,10 @@ record NodeSetup(Map<NodeFlag, String> values) {
         return NodeSettings.builder().electionTimeout(TimeSpan.parse(text)).build().electionTimeout();
     }
 
+    static int threads(String text) {
+        return NodeSettings.builder().threads(count(text)).build().threads();
+    }
+
     /// Applies the limits and terms, and sizes the device for them.
     NodeOptions limited(NodeOptions usual) {
         int sessions = get(NodeFlag.MAX_SESSIONS, NodeSetup::count).orElse(usual.maxSessions());
@@ -68,6 +72,7 @@ record NodeSetup(Map<NodeFlag, String> values) {
         }
         Optional<?> _ = get(NodeFlag.ADVERTISE, HostPort::parse);
         Optional<?> _ = get(NodeFlag.ELECTION_TIMEOUT, NodeSetup::electionTimeout);
+        Optional<?> _ = get(NodeFlag.THREADS, NodeSetup::threads);
         Optional<?> _ = http();
         get(NodeFlag.POOLS, NodeSetup::withPools).ifPresent(settings -> PoolSize.checkFit(settings.build().pools(), memoryBytes));
     }
@@ -89,6 +94,7 @@ record NodeSetup(Map<NodeFlag, String> values) {
         NodeSettings.Builder settings = get(NodeFlag.POOLS, NodeSetup::withPools).orElseGet(NodeSettings::builder);
         get(NodeFlag.ADVERTISE, Function.identity()).ifPresent(settings::advertise);
         get(NodeFlag.ELECTION_TIMEOUT, NodeSetup::electionTimeout).ifPresent(settings::electionTimeout);
+        get(NodeFlag.THREADS, NodeSetup::threads).ifPresent(settings::threads);
         get(NodeFlag.TLS_CERT, Path::of).ifPresent(chain -> {
             Tls.Builder tls = Tls.builder().certificate(chain, get(NodeFlag.TLS_KEY, Path::of).orElse(chain));
             get(NodeFlag.TLS_CA, Path::of).ifPresent(tls::trust);

@@ -179,6 +179,11 @@ public final class PolicyFile implements AccessPolicy {
     }
 
     @Override
+    public boolean isConcurrent() {
+        return true;
+    }
+
+    @Override
     public Quota quota(String principal) {
         return quotas.getOrDefault(principal, principal.equals(NODE_PRINCIPAL) ? Quota.UNLIMITED
                 : quotas.getOrDefault(ANY, Quota.UNLIMITED));

@@ -44,6 +44,11 @@ public final class WatchedPolicy implements AccessPolicy, AutoCloseable {
     }
 
     @Override
+    public boolean isConcurrent() {
+        return true;
+    }
+
+    @Override
     public Quota quota(String principal) {
         return current.quota(principal);
     }

@@ -10,7 +10,6 @@ import io.leasehold.lease.contract.LeaseCluster;
 import io.leasehold.lease.contract.LeaseMutationTest;
 import io.leasehold.lease.contract.Reuse;
 import io.leasehold.lease.contract.Setting;
-import io.leasehold.lease.internal.node.MemoryDesk;
 import io.leasehold.lease.internal.protocol.ControlMessage.Granted;
 import io.leasehold.lease.internal.protocol.Feature;
 import io.leasehold.testkit.Await;
@@ -52,7 +51,7 @@ final class IdentityTest {
 
     @Test
     void p13_fails_whenTheNodeSkipsTheCheck() {
-        PlantedFault fault = PlantedFault.in(MemoryDesk.class.getName() + ".wanted", "checkIdentity", Change.SKIPPED);
+        PlantedFault fault = PlantedFault.in("io.leasehold.lease.internal.node.LeaseRules.spaceOf", "checkIdentity", Change.SKIPPED);
 
         FaultyPackage.assertDetects(IdentityTest.class, List.of(fault), IdentityTest.class, "p13_holds", "leased another allocation");
     }

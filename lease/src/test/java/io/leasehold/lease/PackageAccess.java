@@ -1,17 +1,11 @@
 package io.leasehold.lease;
 
 import io.leasehold.lease.internal.client.control.SessionState.End;
-import io.leasehold.rdma.RdmaDevice;
 import java.util.Set;
 
 /// The package-private operations of the API's classes that tests in other packages need.
 public final class PackageAccess {
     private PackageAccess() {
-    }
-
-    /// Starts a node with `settings` on a device that the caller owns.
-    public static MemoryNode start(RdmaDevice device, NodeOptions options, NodeSettings settings) {
-        return MemoryNode.start(device, false, options, settings, null);
     }
 
     /// Makes the node read its clock, which the test has moved.

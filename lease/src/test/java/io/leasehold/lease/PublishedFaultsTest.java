@@ -7,18 +7,16 @@ import io.leasehold.lease.internal.client.data.ChainLease;
 import io.leasehold.lease.internal.client.data.SingleOperations;
 import io.leasehold.lease.internal.client.data.WorkChain;
 import io.leasehold.lease.internal.node.NodeRecoveryTest;
-import io.leasehold.lease.internal.node.fabric.LeaseTerms;
-import io.leasehold.lease.internal.time.TimingWheel;
-import io.leasehold.lease.internal.time.TimingWheel.Timer;
+import io.leasehold.lease.internal.node.grant.IdTable;
+import io.leasehold.lease.internal.node.grant.LeaseTerms;
+import io.leasehold.lease.internal.node.grant.NodeLease;
 import io.leasehold.rdma.AccessFlag;
 import io.leasehold.testkit.simulation.FaultyPackage;
 import io.leasehold.testkit.simulation.PlantedFault;
 import io.leasehold.testkit.simulation.PlantedFault.Change;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -31,7 +29,6 @@ public final class PublishedFaultsTest {
     private static final String WRONGLY_ALLOWED = "expected: REM_ACCESS_ERR.*but was: SUCCESS";
     /// The leases of all sessions.
     private static final Map<Object, Object> ALL = new ConcurrentHashMap<>();
-    private static final AtomicReference<Timer<Runnable>> LAST = new AtomicReference<>();
 
     /// What was published, in place of what is here.
     enum Published {
@@ -41,31 +38,33 @@ public final class PublishedFaultsTest {
                 in("LeaseWord.extend", "atomic", by("swapWithoutLooking"))),
         /// A deadline outlives its lease, and ends the one that has its place now.
         A_STALE_DEADLINE_ENDS_A_LATER_LEASE(MemoryNodeTest.class, "theDeadlineOfALeaseEndsNoLaterOne", WRONGLY_REFUSED,
-                in("internal.node.grant.LeaseRegister.watchDeadline", "set", by("setForWhoeverIsThere"))),
+                in("internal.node.grant.LeaseRegister.end", "cancel", SKIPPED),
+                in("internal.node.grant.LeaseRegister.forget", "cancel", SKIPPED),
+                in("internal.node.grant.Deadlines.set", "cancel", SKIPPED)),
         /// A deadline that has moved ends the lease all the same.
         AN_EXTENSION_IS_OVERLOOKED(MemoryNodeTest.class, "anExtensionBeforeTheDeadlineWins", WRONGLY_REFUSED,
                 in("internal.node.grant.LeaseCommit.isSettled", "isDone", SKIPPED_AS_TRUE)),
         /// A range is free while the window on it is bound.
         MEMORY_IS_RELEASED_BEFORE_ITS_WINDOW(MemoryNodeTest.class, "relinquishingKillsTheKeyBeforeTheAnswer", WRONGLY_ALLOWED,
                 in("internal.node.grant.LeaseCommit.changeKeys", "close", SKIPPED),
-                in("internal.node.fabric.WindowBacking$Binding.release", "discard", SKIPPED_AS_TRUE)),
+                in("internal.node.fabric.WindowBacking.release", "discard", SKIPPED_AS_TRUE)),
         /// Only ranges that begin at the same byte exclude each other.
         RANGES_OVERLAP(MemoryNodeTest.class, "conflictingLeasesWaitInTurn", "Granted.*to be an instance of.*Failed",
-                in("internal.node.grant.RangeLocks.claim", "forEachConflicting", SKIPPED)),
+                in("internal.node.memory.RangeLocks.claim", "forEachConflicting", SKIPPED)),
         /// A window for reading allows atomics.
         READ_LEASES_ALLOW_ATOMICS(MemoryNodeTest.class, "aReadLeaseAllowsNoAtomics", WRONGLY_ALLOWED,
-                in("internal.node.fabric.WindowBacking.take", "access", by("accessWithAtomics"))),
+                in("internal.node.grant.LeaseCommit.changeKeys", "access", by("accessWithAtomics"))),
         /// A lease is granted whether its range was opened or not.
         A_BIND_IS_NOT_CONFIRMED(NodeFaultsTest.class, "aLeaseIsGrantedWhenItsWindowIsBoundAndNotBefore",
                 "the bind has failed.*but was: Granted",
-                in("internal.node.fabric.WindowBacking$Binding.isOpen", "hasSucceeded", SKIPPED_AS_TRUE)),
+                in("internal.node.grant.LeaseCommit.finishBegin", "isOpen", SKIPPED_AS_TRUE)),
         /// What a lease was granted on is not freed with it.
         MEMORY_LEAKS_ON_EXPIRY(NodeRecoveryTest.class, "aSilentSessionEndsWithAllThatItHolds", "expected: 0L.*but was: 1048576L",
                 in("internal.node.SessionTable.end", "freeAll", SKIPPED)),
         /// Anybody may end a lease.
         OTHERS_END_A_LEASE(MemoryNodeTest.class, "aLeaseIsNotRelinquishedByAnotherSession", WRONGLY_REFUSED,
-                in("internal.node.grant.LeaseRegister.begin", "put", by("putForAll")),
-                in("internal.node.RequestDesk.relinquish", "get", by("getOfAll")));
+                in("internal.node.grant.LeaseRegister.begin", "add", by("addForAll")),
+                in("internal.node.grant.Releases.relinquish", "get", by("getOfAll")));
 
         private final Class<?> test;
         private final String method;
@@ -102,29 +101,16 @@ public final class PublishedFaultsTest {
         return expected;
     }
 
-    public static void setForWhoeverIsThere(TimingWheel<Runnable> wheel, Timer<Runnable> timer, long deadlineNanos) {
-        LAST.set(timer);
-        wheel.set(timer, deadlineNanos);
-        wheel.set(new Timer<>(() -> {
-            wheel.cancel(LAST.get());
-            LAST.get().payload().run();
-        }), deadlineNanos);
-    }
-
     public static int accessWithAtomics(LeaseTerms terms) {
         return terms.access() | AccessFlag.REMOTE_ATOMIC.bit();
     }
 
-    public static Object putForAll(Map<Object, Object> ofNode, Object id, Object lease) {
-        ALL.put(id, lease);
-        return ofNode.put(id, lease);
+    public static void addForAll(IdTable<Object> ofSession, Object lease) {
+        ALL.put(((NodeLease) lease).id(), lease);
+        ofSession.add(lease);
     }
 
-    public static Object putForAll(LinkedHashMap<Object, Object> ofSession, Object id, Object lease) {
-        return ofSession.put(id, lease);
-    }
-
-    public static Object getOfAll(LinkedHashMap<Object, Object> ofSession, Object id) {
+    public static Object getOfAll(IdTable<Object> ofSession, long id) {
         return ALL.get(id);
     }
 }

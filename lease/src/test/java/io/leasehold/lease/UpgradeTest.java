@@ -79,19 +79,19 @@ final class UpgradeTest {
 
     @Test
     void p14_fails_whenTheSecondUpgraderWaits() {
-        assertDetects("LeaseRegister.submit", "hasRival", "the second upgrader fails at once");
+        assertDetects("memory.RangeLocks.upgrade", "hasRival", "the second upgrader fails at once");
     }
 
     @ParameterizedTest
     @Tag("long")
-    @CsvSource({"RangeLocks.upgrade, forEachConflicting, 'the upgrade, beside a reader, was answered'",
-        "LeaseRegister.forget, refuseUpgrades, an upgrade fails when its lease ends"})
+    @CsvSource({"memory.RangeLocks.upgrade, forEachConflicting, 'the upgrade, beside a reader, was answered'",
+        "grant.LeaseCommit.tryDrop, refuseUpgrades, an upgrade fails when its lease ends"})
     void p14_fails_whenTheNodeSkips(String method, String call, String expected) {
         assertDetects(method, call, expected);
     }
 
     private static void assertDetects(String method, String skippedCall, String expected) {
-        PlantedFault fault = PlantedFault.in("io.leasehold.lease.internal.node.grant." + method, skippedCall, Change.SKIPPED);
+        PlantedFault fault = PlantedFault.in("io.leasehold.lease.internal.node." + method, skippedCall, Change.SKIPPED);
         FaultyPackage.assertDetects(UpgradeTest.class, List.of(fault), UpgradeTest.class, "p14_holds", expected);
     }
 

@@ -46,6 +46,11 @@ record Guard(AccessPolicy policy, String applier, boolean authenticates) impleme
     }
 
     @Override
+    public boolean isConcurrent() {
+        return policy.isConcurrent();
+    }
+
+    @Override
     public Quota quota(String principal) {
         return principal.equals(applier) ? Quota.UNLIMITED : policy.quota(principal);
     }

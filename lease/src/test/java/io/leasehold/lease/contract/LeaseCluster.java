@@ -54,15 +54,15 @@ public final class LeaseCluster implements AutoCloseable {
         NodeOptions options = setting.node().apply(usual.withDevice(setting.fabric().on(usual.device())));
         nodeDevice = setting.nodeDevice().apply(RdmaDevice.open(options.device()));
         clientDevice = openClientDevice();
-        node = PackageAccess.start(nodeDevice, options, settings);
+        node = MemoryNode.start(nodeDevice, options, settings);
     }
 
     public static LeaseCluster start(Setting setting) {
-        return start(setting, NodeSettings.DEFAULTS);
+        return start(setting, NodeSettings.builder());
     }
 
-    static LeaseCluster start(Setting setting, NodeSettings settings) {
-        return new LeaseCluster(setting, settings);
+    static LeaseCluster start(Setting setting, NodeSettings.Builder settings) {
+        return new LeaseCluster(setting, settings.threads(setting.threads()).build());
     }
 
     /// The node.

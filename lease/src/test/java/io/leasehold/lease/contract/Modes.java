@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.LeaseMode;
-import io.leasehold.lease.internal.node.grant.RangeLocks;
+import io.leasehold.lease.internal.node.memory.RangeLocks;
 import io.leasehold.lease.internal.protocol.ControlMessage.Granted;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reply;

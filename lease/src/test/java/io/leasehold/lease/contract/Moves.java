@@ -61,7 +61,7 @@ public final class Moves implements LeaseProperty<List<Moves.Step>> {
     }
 
     public Moves(Setting setting) {
-        cluster = LeaseCluster.start(setting, NodeSettings.builder().pool(POOL, BLOCK_BYTES, POOL_BLOCKS * BLOCK_BYTES).build());
+        cluster = LeaseCluster.start(setting, NodeSettings.builder().pool(POOL, BLOCK_BYTES, POOL_BLOCKS * BLOCK_BYTES));
         session = cluster.session();
     }
 

@@ -92,7 +92,7 @@ final class NoLeak implements LeaseProperty<List<NoLeak.Life>> {
     NoLeak(Setting setting, Duration patience) {
         this.patience = patience;
         cluster = LeaseCluster.start(setting.withNode(options -> options.withTerms(options.maxTerm(), SESSION_TERM)),
-                NodeSettings.builder().pool(POOL, BLOCK_BYTES, 2 * BLOCK_BYTES).build());
+                NodeSettings.builder().pool(POOL, BLOCK_BYTES, 2 * BLOCK_BYTES));
         before = cluster.node().counts();
         clientBefore = cluster.clientDevice().resources();
     }

@@ -14,16 +14,22 @@ import java.util.function.UnaryOperator;
 /// @param clientDevice put around the clients' device
 /// @param nodeClock put around the node's clock; the clients keep the true one
 /// @param modes what becomes of the mode of a request for a lease on its way to the node
+/// @param threads the server threads of the node
 public record Setting(Fabric fabric, UnaryOperator<NodeOptions> node, UnaryOperator<RdmaDevice> nodeDevice,
-        UnaryOperator<RdmaDevice> clientDevice, UnaryOperator<LongSupplier> nodeClock, UnaryOperator<LeaseMode> modes) {
+        UnaryOperator<RdmaDevice> clientDevice, UnaryOperator<LongSupplier> nodeClock, UnaryOperator<LeaseMode> modes, int threads) {
     /// A fabric with which nothing is wrong.
     public static Setting on(Fabric fabric) {
-        return new Setting(fabric, options -> options, device -> device, device -> device, clock -> clock, mode -> mode);
+        return new Setting(fabric, options -> options, device -> device, device -> device, clock -> clock, mode -> mode, 1);
     }
 
     /// The same with other options of the node.
     Setting withNode(UnaryOperator<NodeOptions> change) {
-        return new Setting(fabric, options -> change.apply(node.apply(options)), nodeDevice, clientDevice, nodeClock, modes);
+        return new Setting(fabric, options -> change.apply(node.apply(options)), nodeDevice, clientDevice, nodeClock, modes, threads);
+    }
+
+    /// The same with four server threads.
+    Setting withFourThreads() {
+        return new Setting(fabric, node, nodeDevice, clientDevice, nodeClock, modes, 4);
     }
 
     /// The same with leases that rest on regions.
@@ -33,21 +39,21 @@ public record Setting(Fabric fabric, UnaryOperator<NodeOptions> node, UnaryOpera
 
     /// The same with something around the node's device.
     Setting withNodeDevice(UnaryOperator<RdmaDevice> around) {
-        return new Setting(fabric, node, around, clientDevice, nodeClock, modes);
+        return new Setting(fabric, node, around, clientDevice, nodeClock, modes, threads);
     }
 
     /// The same with something around the clients' device.
     Setting withClientDevice(UnaryOperator<RdmaDevice> around) {
-        return new Setting(fabric, node, nodeDevice, around, nodeClock, modes);
+        return new Setting(fabric, node, nodeDevice, around, nodeClock, modes, threads);
     }
 
     /// The same with another clock of the node.
     Setting withNodeClock(UnaryOperator<LongSupplier> around) {
-        return new Setting(fabric, node, nodeDevice, clientDevice, around, modes);
+        return new Setting(fabric, node, nodeDevice, clientDevice, around, modes, threads);
     }
 
     /// The same with requests whose modes change on their way.
     Setting withModes(UnaryOperator<LeaseMode> change) {
-        return new Setting(fabric, node, nodeDevice, clientDevice, nodeClock, change);
+        return new Setting(fabric, node, nodeDevice, clientDevice, nodeClock, change, threads);
     }
 }

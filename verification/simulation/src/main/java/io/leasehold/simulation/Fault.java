@@ -11,18 +11,18 @@ import java.util.Locale;
 /// the published faults of RACE hashing, which `docs/DESIGN.md` calls R and that number.
 enum Fault {
     // ---- leases
-    LEASES_OVERLAP(Scenario.EXCLUSIVE, "lease.internal.node.grant.RangeLocks", "claim", "forEachConflicting", SKIPPED),
+    LEASES_OVERLAP(Scenario.EXCLUSIVE, "lease.internal.node.memory.RangeLocks", "claim", "forEachConflicting", SKIPPED),
     AN_EXTENSION_IS_OVERLOOKED(Scenario.EXCLUSIVE, "lease.internal.node.grant.LeaseCommit", "isSettled", "isDone", SKIPPED_AS_TRUE),
-    A_RANGE_STAYS_LOCKED(Scenario.EXCLUSIVE, "lease.internal.node.grant.LeaseRegister", "forget", "release", SKIPPED),
-    A_WINDOW_LEAKS(Scenario.EXCLUSIVE, "lease.internal.node.fabric.WindowBacking$Binding", "release", "giveBack", SKIPPED),
-    A_LEASE_WORD_LEAKS(Scenario.WORDS, "lease.internal.node.grant.LeaseCommit", "dropLease", "giveBack", SKIPPED),
+    A_RANGE_STAYS_LOCKED(Scenario.EXCLUSIVE, "lease.internal.node.grant.LeaseRegister", "unclaim", "remove", SKIPPED),
+    A_WINDOW_LEAKS(Scenario.EXCLUSIVE, "lease.internal.node.fabric.WindowBacking", "release", "giveBack", SKIPPED),
+    A_LEASE_WORD_LEAKS(Scenario.WORDS, "lease.internal.node.grant.LeaseCommit", "tryDrop", "giveBack", SKIPPED),
     ATOMICS_ARE_REPEATED(Scenario.WORDS, "lease.internal.client.data.ChainPath", "verdict", "isAtomicInDoubt", SKIPPED),
     FAILURES_COUNT_AS_SUCCESS(Scenario.WORDS, "lease.internal.client.data.ChainPath", "complete", "succeeded", SKIPPED_AS_TRUE),
     FLUSHED_WORK_IS_LOST(Scenario.WORDS, "lease.internal.client.data.ChainPath", "conclude", "add", SKIPPED_AS_TRUE),
     CHANGES_OVERTAKE_READS(Scenario.EXCLUSIVE, "lease.internal.client.data.WorkChain", "build", "afterReads", SKIPPED),
     A_PARTIAL_WRITE_COUNTS_AS_NONE(Scenario.EXCLUSIVE, "lease.internal.client.data.WorkChain", "mayBeDone", "mayBePartial", SKIPPED),
-    IDENTITY_IS_NOT_CHECKED(Scenario.LIFECYCLE, "lease.internal.node.MemoryDesk", "wanted", "checkIdentity", SKIPPED),
-    THE_POLICY_IS_NOT_ASKED(Scenario.LIFECYCLE, "lease.internal.node.MemoryDesk", "wanted", "checkMayLease", SKIPPED),
+    IDENTITY_IS_NOT_CHECKED(Scenario.LIFECYCLE, "lease.internal.node.LeaseRules", "spaceOf", "checkIdentity", SKIPPED),
+    THE_POLICY_IS_NOT_ASKED(Scenario.LIFECYCLE, "lease.internal.node.LeaseRules", "permittedAccess", "checkMayLease", SKIPPED),
     THE_OTHER_KIND_IS_DESTROYED(Scenario.LIFECYCLE, "lease.Session", "destroyHeap", "accept", SKIPPED),
 
     // ---- RemoteHashMap

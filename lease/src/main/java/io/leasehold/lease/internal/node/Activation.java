@@ -2,7 +2,6 @@ package io.leasehold.lease.internal.node;
 
 import io.leasehold.lease.internal.node.fabric.Backing;
 import io.leasehold.lease.internal.node.fabric.DataPath;
-import io.leasehold.lease.internal.node.fabric.NodeFabric;
 import io.leasehold.lease.internal.node.fabric.Opening;
 import io.leasehold.lease.internal.node.grant.NodeLease;
 import io.leasehold.lease.internal.node.grant.NodeSession;
@@ -22,17 +21,14 @@ import java.util.Objects;
 /// effect after the new keys are known; windows there are freed, for on a queue pair that has failed no invalidation is carried
 /// out. Then all is opened with new keys, by windows in as few chains as possible. For the control thread, between commits.
 final class Activation {
-    private final Backing backing;
-
-    Activation(NodeFabric fabric) {
-        backing = fabric.backing();
+    private Activation() {
     }
 
     /// Opens the row of lease words and the ranges of all leases of `session`, on `path`.
     ///
     /// @return the first part of the keys
     /// @throws RefusedException if they could not all be opened; then none is, and the session needs another activation
-    Keys activate(NodeSession session, DataPath path, int generation) throws RefusedException {
+    static Keys activate(NodeSession session, DataPath path, int generation) throws RefusedException {
         if (!drop(session)) {
             throw new RefusedException(Reason.UNAVAILABLE, "the node's device does not take back the session's old keys yet");
         }
@@ -47,11 +43,11 @@ final class Activation {
             throw e;
         }
         List<LeaseKey> keys = new ArrayList<>(session.leases.size());
-        session.leases.forEach((id, lease) -> {
+        for (NodeLease lease : session.leases.sorted()) {
             if (lease.opening != null) {
-                keys.add(new LeaseKey(id, lease.opening.key()));
+                keys.add(new LeaseKey(lease.id(), lease.opening.key()));
             }
-        });
+        }
         session.keys = keys;
         return keys(session, 0);
     }
@@ -63,20 +59,21 @@ final class Activation {
                 List.copyOf(session.keys.subList(from, end)));
     }
 
-    private void openAll(NodeSession session, DataPath path) throws RefusedException {
-        List<Opening> openings = new ArrayList<>();
-        Opening row = backing.takeRow(session);
+    private static void openAll(NodeSession session, DataPath path) throws RefusedException {
+        Backing backing = session.partition.device.backing();
+        Opening row = backing.take(session);
         session.rowOpening = row;
-        openings.add(row);
-        for (NodeLease lease : session.leases.values()) {
-            // Others have ended, and wait for the device to take their old keys back.
-            if (lease.state == NodeLease.State.LIVE) {
-                Opening opening = backing.take(session, lease.terms);
-                lease.opening = opening;
-                openings.add(opening);
-            }
+        // Others have ended, and wait for the device to take their old keys back.
+        List<NodeLease> live = session.leases.sorted().stream().filter(lease -> lease.state == NodeLease.State.LIVE).toList();
+        List<Opening> openings = new ArrayList<>(List.of(row));
+        for (NodeLease lease : live) {
+            lease.opening = backing.take(session);
+            openings.add(lease.opening);
         }
-        openings.forEach(Opening::open);
+        backing.openRow(session, row);
+        for (NodeLease lease : live) {
+            backing.open(session, Objects.requireNonNull(lease.opening), lease.offset(), lease.lengthBytes(), lease.terms.access());
+        }
         backing.run();
         for (Opening opening : openings) {
             if (!opening.isOpen()) {
@@ -91,11 +88,11 @@ final class Activation {
     /// Releases all that is open to a session: no key of it opens anything until the next activation.
     ///
     /// @return whether that is so; if not, the device keeps some of it, and this must be called again
-    boolean drop(NodeSession session) {
+    static boolean drop(NodeSession session) {
         session.active = null;
         boolean done = true;
-        for (NodeLease lease : session.leases.values()) {
-            if (lease.opening != null && !lease.opening.release()) {
+        for (NodeLease lease : session.leases.sorted()) {
+            if (lease.opening != null && !session.partition.device.backing().release(lease.opening)) {
                 done = false;
             } else {
                 lease.opening = null;
@@ -107,8 +104,8 @@ final class Activation {
     /// Releases the lease words of a session: no lease of it can be extended until the next activation.
     ///
     /// @return whether that is so, as of [#drop]
-    boolean dropWords(NodeSession session) {
-        if (session.rowOpening != null && !session.rowOpening.release()) {
+    static boolean dropWords(NodeSession session) {
+        if (session.rowOpening != null && !session.partition.device.backing().release(session.rowOpening)) {
             return false;
         }
         session.rowOpening = null;

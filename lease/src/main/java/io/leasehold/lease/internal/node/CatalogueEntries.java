@@ -1,12 +1,10 @@
 package io.leasehold.lease.internal.node;
 
 import io.leasehold.lease.AccessRight;
-import io.leasehold.lease.internal.node.grant.NodeLease;
 import io.leasehold.lease.internal.node.memory.Allocation;
-import io.leasehold.lease.internal.node.memory.Allocation.Use;
+import io.leasehold.lease.internal.node.memory.EndedLease;
 import io.leasehold.lease.internal.node.memory.NodeMemory;
 import io.leasehold.lease.internal.protocol.AccessBits;
-import io.leasehold.lease.internal.protocol.ControlCodec;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -25,8 +23,7 @@ final class CatalogueEntries {
     }
 
     private static boolean isEntry(Allocation space) {
-        return space.use() instanceof Use.Named named && named.name().startsWith(ControlCodec.CATALOGUE_PREFIX)
-                && space.lengthBytes() >= Long.BYTES;
+        return space.isCatalogueEntry() && space.lengthBytes() >= Long.BYTES;
     }
 
     void openedWithoutIdentity(Allocation space) {
@@ -35,9 +32,11 @@ final class CatalogueEntries {
         }
     }
 
-    void leaseEnded(NodeLease lease) {
-        if (isEntry(lease.space) && AccessBits.allows(lease.terms.access(), AccessRight.ATOMIC)) {
-            swapped.add(lease.space);
+    void leaseEnded(EndedLease lease) {
+        // An entry that was freed since is no longer where it was.
+        if (isEntry(lease.space()) && memory.at(lease.space().offset()) == lease.space()
+                && AccessBits.allows(lease.access(), AccessRight.ATOMIC)) {
+            swapped.add(lease.space());
         }
     }
 
@@ -51,7 +50,7 @@ final class CatalogueEntries {
         if (swapped.isEmpty()) {
             return List.of();
         }
-        List<Allocation> settled = swapped.stream().filter(space -> space.leases().isEmpty()).toList();
+        List<Allocation> settled = swapped.stream().filter(space -> !space.isLeased()).toList();
         settled.forEach(swapped::remove);
         return settled.stream().filter(space -> !kept.contains(space) && memory.firstWord(space) == 0).toList();
     }

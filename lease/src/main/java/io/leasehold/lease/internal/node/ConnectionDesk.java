@@ -4,26 +4,23 @@ import io.leasehold.lease.internal.call.CallConnection;
 import io.leasehold.lease.internal.node.call.NodeCalls;
 import io.leasehold.lease.internal.node.fabric.Closer;
 import io.leasehold.lease.internal.node.fabric.DataPath;
+import io.leasehold.lease.internal.node.fabric.FabricPart;
 import io.leasehold.lease.internal.node.fabric.NodeFabric;
 import io.leasehold.lease.internal.node.grant.ControlConnection;
 import io.leasehold.lease.internal.node.grant.NodeSession;
 import io.leasehold.lease.internal.node.stream.NodeStreams;
 import io.leasehold.lease.internal.protocol.ConnectionHello;
-import io.leasehold.lease.internal.protocol.ControlCodec.Frame;
-import io.leasehold.lease.internal.protocol.ControlMessage.Request;
 import io.leasehold.lease.internal.protocol.MalformedMessageException;
 import io.leasehold.lease.internal.time.TimingWheel;
 import io.leasehold.lease.internal.time.TimingWheel.Timer;
 import io.leasehold.rdma.ConnectionRequest;
 import io.leasehold.rdma.RdmaException;
-import io.leasehold.rdma.WorkCompletion;
-import io.leasehold.rdma.WorkCompletionOpcode;
 import io.leasehold.rdma.internal.stream.ByteStream;
 import io.leasehold.rdma.internal.stream.StreamRequest;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -35,7 +32,7 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// The queue pairs that clients connect: lets them in, takes what arrives on the control queue pairs, and drops those that fail.
+/// The queue pairs that clients connect: lets them in, gives the control queue pairs to server threads, and drops those that fail.
 ///
 /// [#onRequest] runs on threads of the device, which wait for peers and make queue pairs; it asks the control thread, which alone
 /// decides and touches state, for everything else.
@@ -45,7 +42,6 @@ final class ConnectionDesk {
     private static final Duration INTRODUCTION_TIMEOUT = Duration.ofSeconds(5);
     /// How long a request for a data queue pair may be held back. Those that are take up room among the requests to the device.
     private static final long WAIT_MAX_NANOS = 100_000_000;
-    private static final int COMPLETIONS_A_TURN = 256;
     private static final byte[] NOTHING = {};
     private static final String CLOSING = "the node is closing";
     private static final String UNKNOWN_SESSION = "the node does not know the session; introduce it on a control queue pair first";
@@ -55,27 +51,25 @@ final class ConnectionDesk {
     private final NodeFabric fabric;
     private final ControlLoop loop;
     private final SessionTable sessions;
+    private final Servers servers;
     private final RequestDesk requests;
     private final NodeCalls calls;
     private final TimingWheel<Runnable> wheel;
     private final LongSupplier clock;
     private final Closer closer;
     private final AtomicLong serials = new AtomicLong();
-    private final Map<Long, ControlConnection> connections = new HashMap<>();
+    private final Map<ControlConnection, Server> connections = new LinkedHashMap<>();
     private final Map<ControlConnection, Timer<Runnable>> timers = new HashMap<>();
-    // Connections that something was sent on, or that have failed, since the last flush.
-    private final ArrayDeque<ControlConnection> touched = new ArrayDeque<>();
-    private final WorkCompletion completion = new WorkCompletion();
-    private long taken;
     private int closing;
     private boolean closed;
 
-    ConnectionDesk(NodeFabric fabric, ControlLoop loop, SessionTable sessions, RequestDesk requests, NodeCalls calls,
+    ConnectionDesk(NodeFabric fabric, ControlLoop loop, SessionTable sessions, Servers servers, RequestDesk requests, NodeCalls calls,
             TimingWheel<Runnable> wheel, LongSupplier clock, Closer closer) {
         this.closer = closer;
         this.fabric = fabric;
         this.loop = loop;
         this.sessions = sessions;
+        this.servers = servers;
         this.requests = requests;
         this.calls = calls;
         this.wheel = wheel;
@@ -102,17 +96,19 @@ final class ConnectionDesk {
     }
 
     private void connectControl(ConnectionRequest request, ConnectionHello hello) {
+        Server server = servers.of(hello.session());
+        FabricPart device = server.partition.device;
         ControlConnection connection = new ControlConnection(serials.incrementAndGet(), hello.session(), request.principal(),
-                request.admission(), touched::add, fabric.controlDomain(), fabric.controlCompletions(),
+                request.admission(), server.queue::touch, fabric.controlDomain(), device.controlCompletions(), server.partition.replies,
                 request instanceof StreamRequest);
-        String refusal = decide(() -> add(connection));
+        String refusal = decide(() -> add(connection, server));
         if (refusal != null) {
             connection.close();
             reject(request, refusal);
             return;
         }
         try {
-            fabric.accept(request, connection.queuePair(), calls.features());
+            fabric.accept(request, device, connection.queuePair(), calls.features());
         } catch (RdmaException e) {
             LOG.log(Level.DEBUG, "a client gave up while its control queue pair was connected", e);
             loop.tell(() -> drop(connection));
@@ -129,7 +125,7 @@ final class ConnectionDesk {
         if (leave == null) {
             return;
         }
-        DataPath path = fabric.newDataPath(hello.session(), hello.index(), leave.domain());
+        DataPath path = fabric.newDataPath(leave.device(), hello.session(), hello.index(), leave.domain());
         String refusal = decide(() -> closed ? CLOSING : sessions.add(path));
         if (refusal != null) {
             path.close();
@@ -138,7 +134,7 @@ final class ConnectionDesk {
         }
         boolean connected = false;
         try {
-            fabric.accept(request, path.queuePair(), NOTHING);
+            fabric.accept(request, leave.device(), path.queuePair(), NOTHING);
             connected = true;
         } catch (RdmaException e) {
             LOG.log(Level.DEBUG, "a client gave up while a data queue pair was connected", e);
@@ -242,7 +238,7 @@ final class ConnectionDesk {
 
     // ---- on the control thread
 
-    private @Nullable String add(ControlConnection connection) {
+    private @Nullable String add(ControlConnection connection, Server server) {
         if (closed) {
             return CLOSING;
         }
@@ -253,11 +249,12 @@ final class ConnectionDesk {
         }
         String principal = connection.principal().orElse(null);
         long max = principal == null ? Long.MAX_VALUE : sessions.quotas().connectionsMax(principal);
-        if (connections.size() >= max && connections.values().stream().filter(one -> one.principal().equals(connection.principal()))
+        if (connections.size() >= max && connections.keySet().stream().filter(one -> one.principal().equals(connection.principal()))
                 .count() >= max) {
             return "'" + principal + "' has more connections than its quota of sessions needs";
         }
-        connections.put(connection.serial(), connection);
+        connections.put(connection, server);
+        server.queue.add(connection);
         Timer<Runnable> timer = new Timer<>(() -> timeOver(connection));
         timers.put(connection, timer);
         wheel.set(timer, clock.getAsLong() + INTRODUCTION_TIMEOUT.toNanos());
@@ -280,9 +277,11 @@ final class ConnectionDesk {
     }
 
     private void drop(ControlConnection connection) {
-        if (connections.remove(connection.serial()) == null) {
+        Server server = connections.remove(connection);
+        if (server == null) {
             return;
         }
+        server.queue.remove(connection);
         Timer<Runnable> timer = timers.remove(connection);
         if (timer != null) {
             wheel.cancel(timer);
@@ -296,86 +295,50 @@ final class ConnectionDesk {
         closer.close(connection, () -> loop.tell(() -> closing--));
     }
 
-    /// Takes what has arrived, and what was sent.
+    /// Serves the requests that server threads have left, and those that have arrived since.
     ///
     /// @return whether there may be more
     boolean poll() {
-        int served = 0;
-        while (served < COMPLETIONS_A_TURN) {
-            if (!fabric.controlCompletions().poll(completion)) {
-                return false;
-            }
-            taken++;
-            // A connection that has failed leaves completions behind. They do not count, or whoever connects and breaks off
-            // faster than they are taken could fill the queue.
-            ControlConnection connection = connections.get(ControlConnection.serialOf(completion.id()));
-            if (connection != null && !connection.isFailed()) {
-                take(connection);
-                served++;
-            }
+        boolean more = false;
+        for (Server server : servers.all()) {
+            server.queue.poll(clock.getAsLong(),
+                    kept -> requests.serve(server.partition, kept.connection(), kept.requestId(), kept.request(), kept.arrivedNanos()));
+            more |= server.queue.isBehind();
         }
-        return true;
-    }
-
-    /// How many completions were taken since the node was started.
-    long taken() {
-        return taken;
-    }
-
-    private void take(ControlConnection connection) {
-        if (!completion.succeeded()) {
-            LOG.log(Level.DEBUG, "a control queue pair failed: {0}", completion);
-            connection.fail();
-        } else if (completion.opcode() == WorkCompletionOpcode.SEND) {
-            connection.sent(completion.id());
-        } else if (completion.opcode() == WorkCompletionOpcode.RECV) {
-            long arrivedNanos = clock.getAsLong();
-            try {
-                Frame frame = connection.receive(completion.id(), completion.byteLength());
-                if (!(frame.message() instanceof Request request)) {
-                    throw new MalformedMessageException("a reply, where a request was expected");
-                }
-                requests.serve(connection, frame.requestId(), request, arrivedNanos);
-            } catch (MalformedMessageException e) {
-                LOG.log(Level.WARNING, "a client sent what is no request; its control queue pair is closed: {0}", e.getMessage());
-                connection.fail();
-            }
-        } else {
-            LOG.log(Level.WARNING, "a client wrote where it may only send; its control queue pair is closed: {0}", completion);
-            connection.fail();
-        }
+        return more;
     }
 
     /// Sends what is to be sent, and drops the connections that have failed or are done.
     void flush() {
-        for (ControlConnection connection = touched.poll(); connection != null; connection = touched.poll()) {
-            connection.flush();
-            if (connection.isFailed() || connection.isLeaving() && connection.hasSentAll()) {
-                drop(connection);
-            } else if (connection.isLeaving()) {
-                Timer<Runnable> timer = timers.get(connection);
-                if (timer != null && !timer.isSet()) {
-                    wheel.set(timer, clock.getAsLong() + INTRODUCTION_TIMEOUT.toNanos());
-                }
-            }
+        for (Server server : servers.all()) {
+            server.queue.flush();
+            server.queue.takeDeparting(this::depart);
+        }
+    }
+
+    private void depart(ControlConnection connection) {
+        Timer<Runnable> timer = timers.get(connection);
+        if (connection.isFailed() || connection.hasSentAll()) {
+            drop(connection);
+        } else if (timer != null && !timer.isSet()) {
+            wheel.set(timer, clock.getAsLong() + INTRODUCTION_TIMEOUT.toNanos());
         }
     }
 
     /// Nothing more is said on any connection.
     void leave() {
-        connections.values().forEach(ControlConnection::leave);
+        connections.keySet().forEach(ControlConnection::leave);
     }
 
     /// Whether something that was sent is not out yet.
     boolean isSending() {
-        return connections.values().stream().anyMatch(connection -> !connection.hasSentAll());
+        return connections.keySet().stream().anyMatch(connection -> !connection.hasSentAll());
     }
 
     /// Lets nobody in any more, and drops all connections.
     void close() {
         closed = true;
-        List.copyOf(connections.values()).forEach(this::drop);
-        touched.clear();
+        List.copyOf(connections.keySet()).forEach(this::drop);
         calls.close();
         closer.close(sessions.streams().closing(), () -> { });
     }

@@ -12,11 +12,16 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// The control thread of a node: the only one that touches its state. It takes turns as long as there is something to do, and
+/// The control thread of a node, or a server thread. It takes turns as long as there is something to do, and
 /// parks otherwise, until the next deadline or until it is woken.
 final class ControlLoop {
     /// What the thread does.
     interface Turns {
+        /// Takes the locks under which tasks and turns run.
+        void enter();
+
+        void leave();
+
         /// Does what there is to do, a bounded part of it.
         ///
         /// @return whether there may be more
@@ -57,7 +62,7 @@ final class ControlLoop {
     ControlLoop(String name, LongSupplier clock, Turns turns) {
         this.clock = clock;
         this.turns = turns;
-        thread = Thread.ofPlatform().name(name).daemon().unstarted(this::run);
+        thread = Thread.ofPlatform().name(name).daemon().unstarted(this::loop);
     }
 
     void start() {
@@ -105,12 +110,25 @@ final class ControlLoop {
         return end.copy();
     }
 
+    void stopSoon() {
+        stopping = true;
+        wake();
+    }
+
+    /// Runs `task` on the control thread, at once if that is the caller.
+    void run(Runnable task) {
+        if (Thread.currentThread() == thread) {
+            task.run();
+        } else {
+            tell(task);
+        }
+    }
+
     /// Ends the thread after a last turn.
     ///
     /// @return whether it has ended within `timeoutMillis`
     boolean stop(long timeoutMillis) {
-        stopping = true;
-        wake();
+        stopSoon();
         if (Thread.currentThread() != thread) {
             // Whoever is interrupted waits as well: the device must not be closed under the thread.
             Uninterruptibles.joinUninterruptibly(thread, timeoutMillis, TimeUnit.MILLISECONDS);
@@ -118,16 +136,14 @@ final class ControlLoop {
         return Thread.currentThread() == thread ? ended : !thread.isAlive();
     }
 
-    private void run() {
+    private void loop() {
         Throwable failure = null;
         try {
             while (!stopping) {
                 boolean wasAsked = woken;
                 // First, so that what comes during the turn is not forgotten.
                 woken = false;
-                boolean more = runTasks();
-                more |= turns.turn();
-                if (!more && !(wasAsked && isAskedSoon())) {
+                if (!work() && !(wasAsked && isAskedSoon())) {
                     rest();
                 }
             }
@@ -136,6 +152,7 @@ final class ControlLoop {
             failure = e;
         }
         try {
+            turns.enter();
             turns.end(failure);
         } catch (RuntimeException | Error e) {
             LOG.log(Level.ERROR, "a memory node failed while it ended", e);
@@ -143,10 +160,22 @@ final class ControlLoop {
         }
         ended = true;
         refuseTasks();
+        turns.leave();
         if (failure == null) {
             end.complete(null);
         } else {
             end.completeExceptionally(failure);
+        }
+    }
+
+    private boolean work() {
+        try {
+            turns.enter();
+            boolean more = runTasks();
+            more |= turns.turn();
+            return more;
+        } finally {
+            turns.leave();
         }
     }
 

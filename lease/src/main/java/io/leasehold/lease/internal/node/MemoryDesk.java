@@ -1,26 +1,22 @@
 package io.leasehold.lease.internal.node;
 
 import io.leasehold.lease.AccessPolicy;
-import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.HeapKind;
-import io.leasehold.lease.LeaseMode;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.internal.node.call.CallTargets;
 import io.leasehold.lease.internal.node.call.Permit;
 import io.leasehold.lease.internal.node.call.Tenants;
-import io.leasehold.lease.internal.node.fabric.LeaseTerms;
-import io.leasehold.lease.internal.node.grant.LeaseDemand;
 import io.leasehold.lease.internal.node.grant.NodeLease;
 import io.leasehold.lease.internal.node.grant.NodeSession;
 import io.leasehold.lease.internal.node.grant.Permissions;
 import io.leasehold.lease.internal.node.memory.Account;
 import io.leasehold.lease.internal.node.memory.Allocation;
 import io.leasehold.lease.internal.node.memory.Allocation.Use;
+import io.leasehold.lease.internal.node.memory.Claim;
+import io.leasehold.lease.internal.node.memory.EndedLease;
 import io.leasehold.lease.internal.node.memory.FreeRanges.Span;
 import io.leasehold.lease.internal.node.memory.NodeHeap;
 import io.leasehold.lease.internal.node.memory.NodeMemory;
-import io.leasehold.lease.internal.protocol.AccessBits;
-import io.leasehold.lease.internal.protocol.ControlMessage.Acquire;
 import io.leasehold.lease.internal.protocol.ControlMessage.Allocate;
 import io.leasehold.lease.internal.protocol.ControlMessage.AllocateAs;
 import io.leasehold.lease.internal.protocol.ControlMessage.AllocateExtent;
@@ -37,7 +33,6 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Identify;
 import io.leasehold.lease.internal.protocol.ControlMessage.Named;
 import io.leasehold.lease.internal.protocol.ControlMessage.OpenHeap;
 import io.leasehold.lease.internal.protocol.ControlMessage.OpenNamed;
-import io.leasehold.lease.internal.protocol.ControlMessage.Range;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
 import io.leasehold.lease.internal.protocol.ControlMessage.RenameNamed;
 import io.leasehold.lease.internal.protocol.ControlMessage.ReplaceNamed;
@@ -45,23 +40,17 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Reply;
 import io.leasehold.lease.internal.protocol.ControlMessage.Request;
 import io.leasehold.lease.internal.protocol.ControlMessage.Retire;
 import io.leasehold.lease.internal.protocol.ControlMessage.RetireAs;
-import io.leasehold.lease.internal.protocol.ControlMessage.Upgrade;
 import io.leasehold.lease.internal.protocol.RefusedException;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Collection;
-import java.util.EnumSet;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
-import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/// Serves the requests about memory: who may use what, what is named how, and what a lease may cover. For the control thread.
+/// Serves the requests about memory: who may use what, and what is named how. For the control thread.
 public final class MemoryDesk implements Tenants.Heaps {
     /// Most names of named memory and of heaps, each.
     private static final int NAMES_MAX = 1 << 16;
@@ -71,11 +60,9 @@ public final class MemoryDesk implements Tenants.Heaps {
     /// The largest extent: what is kept about one of its size is small.
     private static final long EXTENT_MAX_BYTES = 1L << 30;
 
-    private final NodeOptions options;
     private final NodeMemory memory;
     private final CallTargets callTargets;
     private final Permissions permissions;
-    private final long leaseBytesMax;
     private final Consumer<Allocation> evict;
     private final Shortage shortage;
     private final HeapUpkeep upkeep;
@@ -88,23 +75,18 @@ public final class MemoryDesk implements Tenants.Heaps {
     private final Map<String, NodeHeap> heapsByName = new HashMap<>();
     private final Map<Long, NodeHeap> heaps = new HashMap<>();
     private final ArrayDeque<NodeHeap> reclaimable = new ArrayDeque<>();
-    // What is to be freed when the device has taken back the keys of its last leases.
-    private final Set<Allocation> condemned = new HashSet<>();
     // Heaps and named memory draw their ids from one sequence.
     private long lastId;
     private Consumer<NodeHeap> onDestroy = _ -> { };
 
-    /// @param leaseBytesMax the longest range that a lease can cover: that a window can be bound to, if there are windows
     /// @param evict ends all leases on memory, and refuses the requests for it, before it is freed
     /// @param letExpire has those of some leases that exclude nobody not be extended any more
-    MemoryDesk(NodeOptions options, NodeMemory memory, CallTargets callTargets, long leaseBytesMax, Consumer<Allocation> evict,
-            Consumer<Collection<Long>> letExpire) {
-        this.options = options;
+    MemoryDesk(NodeOptions options, NodeMemory memory, CallTargets callTargets, Consumer<Allocation> evict,
+            Consumer<Collection<Claim>> letExpire) {
         LongSupplier clock = options.clock();
         this.memory = memory;
         this.callTargets = callTargets;
         permissions = new Permissions(options.policy());
-        this.leaseBytesMax = leaseBytesMax;
         this.evict = evict;
         shortage = new Shortage(heaps.values(), letExpire, clock);
         upkeep = new HeapUpkeep(heaps, shortage, clock, memory.bytes());
@@ -143,53 +125,9 @@ public final class MemoryDesk implements Tenants.Heaps {
         return heaps.values().stream().mapToLong(NodeHeap::quarantinedBytes).sum();
     }
 
-    // ---- what a lease may cover
-
-    /// What a request for leases on the range of `acquire` and on `others` is about, if the session may lease all of it so.
-    ///
-    /// @param allocation the id of the heap or named memory that must hold the ranges, if the request names one
-    List<LeaseDemand.Wanted> wanted(NodeSession session, OptionalLong allocation, Acquire acquire, List<Range> others)
-            throws RefusedException {
-        List<LeaseDemand.Wanted> wanted = new ArrayList<>(1 + others.size());
-        Allocation space = null;
-        Acquire allowed = acquire;
-        for (int i = -1; i < others.size(); i++) {
-            long offset = i < 0 ? acquire.offset() : others.get(i).offset();
-            long lengthBytes = i < 0 ? acquire.lengthBytes() : others.get(i).lengthBytes();
-            checkForm(acquire, offset, lengthBytes);
-            if (space == null || !space.covers(offset, lengthBytes)) {
-                if (allocation.isPresent()) {
-                    checkIdentity(allocation.getAsLong(), offset);
-                }
-                space = spaceOf(session, acquire, offset, lengthBytes);
-                allowed = allocation.isPresent() ? acquire : permissions.narrowForOldReader(session, space.use().target(), acquire);
-                permissions.checkMayLease(session, space.use().target(), allowed);
-                if (allocation.isEmpty()) {
-                    addUnregistered(session, space.use().allocation(), false);
-                }
-            }
-            wanted.add(new LeaseDemand.Wanted(space, termsOf(allowed, space, offset, lengthBytes)));
-        }
-        return wanted;
-    }
-
-    /// The lease that `upgrade` asks for, if the session may have it. The rules are those for any lease.
-    LeaseDemand.Wanted upgradeOf(NodeSession session, Upgrade upgrade) throws RefusedException {
-        NodeLease base = session.leases.get(upgrade.lease());
-        if (base == null || !base.mayLiveOn()) {
-            throw new RefusedException(Reason.LEASE_ENDED, "the session has no lease " + upgrade.lease() + ", or that has ended");
-        }
-        LeaseTerms held = base.terms;
-        boolean isModeUpgrade = held.mode() == LeaseMode.SHARED && upgrade.mode() == LeaseMode.EXCLUSIVE;
-        if ((held.access() & ~upgrade.access()) != 0 || (upgrade.mode() != held.mode() && !isModeUpgrade)) {
-            throw bad("an upgrade keeps all rights of its lease, and keeps its mode or goes from SHARED to EXCLUSIVE");
-        }
-        Acquire acquire = new Acquire(held.offset(), held.lengthBytes(), upgrade.access(), upgrade.mode(), upgrade.termNanos(), 1,
-                held.lifeNanos(), upgrade.patienceNanos(), false);
-        checkForm(acquire, held.offset(), held.lengthBytes());
-        checkHeapRule(base.space, acquire);
-        permissions.checkMayLease(session, base.space.use().target(), acquire);
-        return new LeaseDemand.Wanted(base.space, held.upgraded(upgrade.access(), upgrade.mode(), upgrade.termNanos()), base);
+    /// Whether there is a heap or named memory with this id. Server threads may ask.
+    boolean exists(long allocation) {
+        return heaps.containsKey(allocation) || namedById.containsKey(allocation);
     }
 
     /// Notes that a session uses a heap without a writer, if `allocation` is one.
@@ -216,76 +154,6 @@ public final class MemoryDesk implements Tenants.Heaps {
             default -> { }
         }
         return request;
-    }
-
-    private void checkIdentity(long allocation, long offset) throws RefusedException {
-        if (!heaps.containsKey(allocation) && !namedById.containsKey(allocation)) {
-            throw new RefusedException(Reason.NO_SUCH_NAME, "allocation " + allocation + " does not exist any more");
-        }
-        Allocation space = memory.at(offset);
-        if (space == null || space.use().allocation() != allocation) {
-            throw new RefusedException(Reason.OUT_OF_BOUNDS, "offset " + offset + " lies outside allocation " + allocation);
-        }
-    }
-
-    private Allocation spaceOf(NodeSession session, Acquire acquire, long offset, long lengthBytes) throws RefusedException {
-        Allocation space = memory.at(offset);
-        if (space == null || condemned.contains(space) || isOfAnother(space, session) || !acquire.wholeChunk()
-                && !space.covers(offset, lengthBytes)) {
-            throw new RefusedException(Reason.OUT_OF_BOUNDS, "range " + offset + " of " + lengthBytes
-                    + " bytes lies in no allocation that the session may use");
-        }
-        checkHeapRule(space, acquire);
-        return space;
-    }
-
-    LeaseTerms termsOf(Acquire acquire, Allocation space, long offset, long lengthBytes) throws RefusedException {
-        long maxTermNanos = options.maxTerm().toNanos();
-        LeaseTerms terms = acquire.wholeChunk() ? LeaseTerms.of(acquire, space.offset(), space.lengthBytes(), maxTermNanos)
-                : LeaseTerms.of(acquire, offset, lengthBytes, maxTermNanos);
-        if (terms.lengthBytes() > leaseBytesMax) {
-            // Before a window is taken: the bind would break the queue pair of the session.
-            throw bad("a lease on " + terms.lengthBytes() + " bytes; the node's device binds windows of at most " + leaseBytesMax
-                    + ": acquire several leases on parts of the range");
-        }
-        return terms;
-    }
-
-    static void checkForm(Acquire acquire, long offset, long lengthBytes) throws RefusedException {
-        if (offset < 0 || lengthBytes < 1 && !acquire.wholeChunk()) {
-            throw bad("range " + offset + " of " + lengthBytes + " bytes is none");
-        }
-        if (acquire.access() == 0 || (acquire.access() & ~AccessBits.mask(EnumSet.allOf(AccessRight.class))) != 0) {
-            throw bad("access bits 0x" + Integer.toHexString(acquire.access()) + " are none of READ, WRITE and ATOMIC");
-        }
-        if (acquire.unitNanos() < 1 || acquire.units() < 1 || acquire.maxLifeNanos() < 1 || acquire.patienceNanos() < 0) {
-            throw bad("unit " + acquire.unitNanos() + " ns, " + acquire.units() + " units, longest life "
-                    + acquire.maxLifeNanos() + " ns or patience " + acquire.patienceNanos() + " ns is out of range");
-        }
-    }
-
-    private static boolean isOfAnother(Allocation space, NodeSession session) {
-        return space.use() instanceof Use.OfSession && session.memory.get(space.offset()) != space;
-    }
-
-    /// In a heap whoever writes excludes others, and atomics without exclusion are for words that all clients treat so.
-    private static void checkHeapRule(Allocation space, Acquire acquire) throws RefusedException {
-        boolean wantsAtomic = AccessBits.allows(acquire.access(), AccessRight.ATOMIC);
-        boolean allowed = switch (space.use()) {
-            case Use.OfSession _, Use.Named _ -> {
-                if (acquire.wholeChunk()) {
-                    throw new RefusedException(Reason.OUT_OF_BOUNDS, "offset " + acquire.offset() + " lies in no heap");
-                }
-                yield true;
-            }
-            case Use.HeapRoot _ -> !AccessBits.allows(acquire.access(), AccessRight.WRITE);
-            case Use.HeapChunk(NodeHeap _, HeapKind kind) ->
-                !AccessBits.allows(acquire.access(), AccessRight.WRITE) && !(wantsAtomic && kind != HeapKind.INDEX);
-        };
-        if (!allowed && acquire.mode() != LeaseMode.EXCLUSIVE) {
-            throw new RefusedException(Reason.NOT_PERMITTED, "in a heap WRITE, and outside its root and its INDEX chunks ATOMIC, "
-                    + "needs an EXCLUSIVE lease");
-        }
     }
 
     // ---- what a call may use
@@ -438,10 +306,10 @@ public final class MemoryDesk implements Tenants.Heaps {
     /// Frees memory that all leases have left or are about to.
     void free(Allocation space) {
         callTargets.freed(space);
-        if (space.leases().isEmpty()) {
-            memory.free(space);
+        if (space.isLeased()) {
+            space.setCondemned(true);
         } else {
-            condemned.add(space);
+            memory.free(space);
         }
     }
 
@@ -586,38 +454,59 @@ public final class MemoryDesk implements Tenants.Heaps {
         return !reclaimable.isEmpty();
     }
 
-    /// A lease has ended.
-    void leaseEnded(NodeLease lease) {
-        Allocation space = lease.space;
+    /// Takes all the leases that have ended since the last call.
+    void leasesEnded(List<EndedLease> leases) {
+        for (EndedLease lease : leases) {
+            NodeHeap heap = lease.space().use().heap();
+            if (heap != null) {
+                heap.noteEnd(lease);
+            }
+        }
+        leases.forEach(this::leaseEnded);
+    }
+
+    private void leaseEnded(EndedLease lease) {
+        Allocation space = lease.space();
+        if (lease.wasFinal()) {
+            space.finalLeaseEnded();
+        }
         catalogue.leaseEnded(lease);
-        if (space.leases().isEmpty() && condemned.remove(space)) {
+        if (space.isCondemned() && !space.isLeased()) {
+            space.setCondemned(false);
             catalogue.freed(space);
             memory.free(space);
         }
-        @Nullable NodeHeap heap = space.use() instanceof Use.HeapChunk(NodeHeap of, HeapKind _) ? of : null;
-        if (heap != null && heap.leaseEnded(space, lease.id) && !reclaimable.contains(heap)) {
+        NodeHeap heap = space.use().heap();
+        if (heap != null && heap.leaseEnded(space, lease.id()) && !reclaimable.contains(heap)) {
             reclaimable.add(heap);
         }
     }
 
-    /// Does a small step of what waits to be reclaimed and zeroed.
-    ///
-    /// @return whether there is more
-    boolean tidy() {
+    /// Frees the catalogue entries and the chunks that nobody needs any more.
+    void freeUnused() {
         for (Allocation entry : catalogue.takeUnused()) {
             named.remove(entry.use().target().name());
             release(entry);
-        }
-        NodeHeap first = reclaimable.peekFirst();
-        if (first != null && !first.reclaim(RECLAIM_STEP)) {
-            reclaimable.removeFirst();
         }
         for (Allocation chunk : memory.takeOffers()) {
             if (chunk.use() instanceof Use.HeapChunk(NodeHeap heap, HeapKind _) && heap.giveUp(chunk)) {
                 release(chunk);
             }
         }
-        return memory.scrub(SCRUB_STEP_BYTES) || !reclaimable.isEmpty();
+    }
+
+    /// Whether something waits to be reclaimed, freed or zeroed.
+    boolean isUntidy() {
+        return memory.hasFreed() || memory.hasOffers() || !reclaimable.isEmpty();
+    }
+
+    /// Does a small step of reclaiming and zeroing. It changes nothing that server threads read, so they can go on meanwhile.
+    void tidy() {
+        NodeHeap first = reclaimable.peekFirst();
+        if (first != null && !first.reclaim(RECLAIM_STEP)) {
+            reclaimable.removeFirst();
+        }
+        memory.scrub(SCRUB_STEP_BYTES);
     }
 
     /// Finishes what [#tidy] would do for heaps, so that what is in quarantine is there for the sake of a lease.

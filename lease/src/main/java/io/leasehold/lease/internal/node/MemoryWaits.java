@@ -4,6 +4,7 @@ import io.leasehold.lease.HeapKind;
 import io.leasehold.lease.internal.node.grant.NodeSession;
 import io.leasehold.lease.internal.node.grant.Permissions;
 import io.leasehold.lease.internal.node.memory.Allocation;
+import io.leasehold.lease.internal.node.memory.Claim;
 import io.leasehold.lease.internal.node.memory.NodeHeap;
 import io.leasehold.lease.internal.node.memory.NodeMemory;
 import io.leasehold.lease.internal.node.memory.Pool;
@@ -35,10 +36,10 @@ final class MemoryWaits {
     private final NodeMemory memory;
     private final Shortage shortage;
     private final Permissions permissions;
-    private final Consumer<Collection<Long>> letExpire;
+    private final Consumer<Collection<Claim>> letExpire;
     private final LongSupplier clock;
 
-    MemoryWaits(MemoryDesk desk, Shortage shortage, Permissions permissions, Consumer<Collection<Long>> letExpire, LongSupplier clock) {
+    MemoryWaits(MemoryDesk desk, Shortage shortage, Permissions permissions, Consumer<Collection<Claim>> letExpire, LongSupplier clock) {
         this.desk = desk;
         memory = desk.memory();
         this.shortage = shortage;
@@ -65,7 +66,7 @@ final class MemoryWaits {
             return;
         }
         long tolerated = heap.limitBytes() / TOLERATED_PART;
-        Set<Long> leases = heap.lacks(kind, minBytes) ? heap.leasesWaitedFor(kind, heap.limitBytes() / NEEDED_PART, Long.MAX_VALUE)
+        Set<Claim> leases = heap.lacks(kind, minBytes) ? heap.leasesWaitedFor(kind, heap.limitBytes() / NEEDED_PART, Long.MAX_VALUE)
                 : heap.leasesWaitedFor(kind, tolerated, tolerated * 3 / 4);
         if (!leases.isEmpty() && permissions.mayChange(session, heap.target())) {
             LOG.log(Level.DEBUG, "heap {0}: {1} bytes wait for leases, which are not extended any more", heap.name(),

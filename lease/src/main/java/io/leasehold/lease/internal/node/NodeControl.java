@@ -11,11 +11,10 @@ import io.leasehold.lease.internal.node.call.Tenants;
 import io.leasehold.lease.internal.node.fabric.Closer;
 import io.leasehold.lease.internal.node.fabric.Leftovers;
 import io.leasehold.lease.internal.node.fabric.NodeFabric;
-import io.leasehold.lease.internal.node.grant.LeaseCommit;
-import io.leasehold.lease.internal.node.grant.LeaseRegister;
 import io.leasehold.lease.internal.node.grant.NodeSession;
 import io.leasehold.lease.internal.node.grant.Permissions;
 import io.leasehold.lease.internal.node.memory.Allocation;
+import io.leasehold.lease.internal.node.memory.Claim;
 import io.leasehold.lease.internal.node.memory.NodeMemory;
 import io.leasehold.lease.internal.node.memory.PoolSize;
 import io.leasehold.lease.internal.protocol.ControlMessage.Failed;
@@ -50,8 +49,7 @@ public final class NodeControl implements ControlLoop.Turns {
     private final NodeFabric fabric;
     private final LongSupplier clock;
     private final TimingWheel<Runnable> wheel;
-    private final LeaseRegister leases;
-    private final LeaseCommit commit;
+    private final Servers servers;
     private final MemoryDesk memory;
     private final Tenants tenants;
     private final SessionTable sessions;
@@ -76,20 +74,20 @@ public final class NodeControl implements ControlLoop.Turns {
         wheel = new TimingWheel<>(clock.getAsLong());
         permissions = new Permissions(options.policy());
         reviewedNanos = clock.getAsLong();
-        leases = new LeaseRegister(options, wheel, chance);
+        loop = new ControlLoop("leasehold-node-" + options.node(), clock, this);
         // Sessions need memory, and memory that is freed needs sessions: the one reference that goes backwards.
-        memory = new MemoryDesk(options, new NodeMemory(fabric.memory(), pools, chance), new CallTargets(fabric.memory()),
-                fabric.leaseBytesMax(), this::evict, this::letExpire);
+        memory = new MemoryDesk(options, new NodeMemory(fabric.memory(), pools, fabric.parts().size(), chance),
+                new CallTargets(fabric.memory()), this::evict, this::letExpire);
         Leftovers leftovers = new Leftovers(wheel, clock);
-        commit = new LeaseCommit(options, leases, fabric, leftovers, memory::leaseEnded);
+        LeaseRules rules = new LeaseRules(memory, permissions, fabric.leaseBytesMax());
+        servers = new Servers(options, fabric, memory, rules, loop);
         tenants = new Tenants(options, epoch, fabric, memory, this::tell, wheel);
         memory.onDestroy(tenants::destroying);
         NodeCalls calls = new NodeCalls(options, fabric, replication, tenants, memory::permitCalls, this::tell, closer);
-        sessions = new SessionTable(options, epoch, fabric, wheel, leases, commit, memory, calls, leftovers, closer, this::tell);
-        loop = new ControlLoop("leasehold-node-" + options.node(), clock, this);
-        reports = new NodeReports(options, epoch, fabric.backing(), sessions, leases, memory);
-        requests = new RequestDesk(options, fabric.backing(), sessions, leases, memory, reports);
-        connections = new ConnectionDesk(fabric, loop, sessions, requests, calls, wheel, clock, closer);
+        sessions = new SessionTable(options, epoch, fabric, wheel, servers, memory, calls, leftovers, closer, this::tell);
+        reports = new NodeReports(options, epoch, fabric.backing(), sessions, servers, memory);
+        requests = new RequestDesk(options, sessions, new LeaseDesk(rules, options.maxTerm().toNanos()), memory, reports, loop::run);
+        connections = new ConnectionDesk(fabric, loop, sessions, servers, requests, calls, wheel, clock, closer);
     }
 
     private void tell(Runnable task) {
@@ -100,9 +98,8 @@ public final class NodeControl implements ControlLoop.Turns {
         sessions.evict(space);
     }
 
-    private void letExpire(Collection<Long> ids) {
-        leases.letExpire(ids);
-        commit.run();
+    private void letExpire(Collection<Claim> leases) {
+        servers.letExpire(leases);
     }
 
     /// What tells this run of the node from any other.
@@ -112,7 +109,7 @@ public final class NodeControl implements ControlLoop.Turns {
 
     /// Begins to work.
     public void start() {
-        fabric.controlCompletions().onCompletion(loop::wake);
+        servers.all().forEach(server -> server.start(fabric.isSoftware()));
         fabric.device().onAsyncEvent(event -> loop.tell(() -> sessions.mayHaveFailed(event.number())));
         loop.start();
     }
@@ -131,7 +128,7 @@ public final class NodeControl implements ControlLoop.Turns {
     ///
     /// @return whether it has ended in time
     public boolean stop(long timeoutMillis) {
-        return loop.stop(timeoutMillis);
+        return loop.stop(timeoutMillis) && servers.all().stream().allMatch(server -> server.awaitStop(timeoutMillis));
     }
 
     /// Completed when everything has ended but the device's objects; exceptionally, if because of a failure.
@@ -158,7 +155,7 @@ public final class NodeControl implements ControlLoop.Turns {
         reviewedNanos = clock.getAsLong();
         sessions.endWithdrawn();
         sessions.quotas().refresh();
-        sessions.all().forEach(session -> leases.refuseForbidden(session, permissions));
+        sessions.all().forEach(session -> session.partition.demands.refuseForbidden(session, permissions));
     }
 
     /// Waits until the connections are closed that have ended.
@@ -174,8 +171,8 @@ public final class NodeControl implements ControlLoop.Turns {
             turn();
             memory.reclaimAll();
             NodeMemory space = memory.memory();
-            return new NodeCounts(sessions.clientCount(), leases.size(), fabric.backing().inUse(),
-                    sessions.all().stream().mapToInt(session -> session.row.inUse()).sum(), leases.claims(),
+            return new NodeCounts(sessions.clientCount(), servers.leases(), servers.keysInUse(),
+                    sessions.all().stream().mapToInt(session -> session.row.inUse()).sum(), servers.lockedRanges(),
                     space.bytesOf(AccessPolicy.Kind.SESSION), space.bytesOf(AccessPolicy.Kind.NAMED),
                     space.bytesOf(AccessPolicy.Kind.HEAP), memory.quarantinedBytes(), space.freeBytes(),
                     fabric.device().resources());
@@ -188,10 +185,21 @@ public final class NodeControl implements ControlLoop.Turns {
     }
 
     @Override
+    public void enter() {
+        servers.exclude();
+    }
+
+    @Override
+    public void leave() {
+        servers.admit();
+    }
+
+    @Override
     public boolean turn() {
         boolean more = connections.poll();
         long now = clock.getAsLong();
-        sessions.looked(more, connections.taken(), now);
+        sessions.looked(now);
+        servers.all().forEach(server -> server.expire(now));
         wheel.expire(now, due);
         due.forEach(Runnable::run);
         due.clear();
@@ -199,23 +207,41 @@ public final class NodeControl implements ControlLoop.Turns {
             review();
         }
         more |= sessions.activateNext();
-        commit.run();
+        servers.commit();
         connections.flush();
-        boolean untidy = memory.tidy();
+        boolean untidy = tidy();
         tidyNanos = untidy ? clock.getAsLong() + TIDY_PAUSE_NANOS : Long.MAX_VALUE;
         boolean isUrgent = requests.retry();
-        commit.run();
+        servers.commit();
         connections.flush();
         return more || untidy && isUrgent;
     }
 
+    /// Returns whether there is more to tidy.
+    private boolean tidy() {
+        memory.freeUnused();
+        if (memory.isUntidy()) {
+            connections.flush();
+            leave();
+            try {
+                memory.tidy();
+            } finally {
+                enter();
+            }
+            memory.freeUnused();
+        }
+        return memory.isUntidy();
+    }
+
     @Override
     public long nextNanos() {
-        return Math.min(wheel.nextNanos(), tidyNanos);
+        List<Server> all = servers.all();
+        return Math.min(Math.min(wheel.nextNanos(), tidyNanos), all.size() == 1 ? all.getFirst().nextNanos() : Long.MAX_VALUE);
     }
 
     @Override
     public void end(@Nullable Throwable failure) {
+        servers.all().forEach(Server::stop);
         String why = failure == null ? "the node is closing" : "the node has failed";
         if (failure != null) {
             // What is half done cannot be relied on: no key opens anything from here on, whatever else fails.
@@ -224,7 +250,7 @@ public final class NodeControl implements ControlLoop.Turns {
         attempt("listening", () -> fabric.listener().close());
         // All are refused before the first session ends: what it held is granted to nobody any more.
         for (NodeSession session : sessions.all()) {
-            leases.refuseAll(session, null, Reason.UNAVAILABLE, why);
+            session.partition.demands.refuseAll(session, null, Reason.UNAVAILABLE, why);
             for (long requestId : session.replies.unanswered()) {
                 session.answer(requestId, new Failed(Reason.UNAVAILABLE, why));
             }

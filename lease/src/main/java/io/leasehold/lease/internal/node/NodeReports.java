@@ -1,10 +1,10 @@
 package io.leasehold.lease.internal.node;
 
 import io.leasehold.lease.AccessPolicy;
+import io.leasehold.lease.LeaseBacking;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.NodeReport;
-import io.leasehold.lease.internal.node.fabric.Backing;
-import io.leasehold.lease.internal.node.grant.LeaseRegister;
+import io.leasehold.lease.internal.node.grant.NodeActivity;
 import io.leasehold.lease.internal.node.memory.NodeMemory;
 import java.util.function.LongSupplier;
 
@@ -13,22 +13,21 @@ import java.util.function.LongSupplier;
 final class NodeReports {
     private final NodeOptions options;
     private final long epoch;
-    private final Backing backing;
+    private final LeaseBacking backing;
     private final SessionTable sessions;
-    private final LeaseRegister leases;
+    private final Servers servers;
     private final MemoryDesk memory;
     private final LongSupplier clock;
     private final long startNanos;
     private long lookedNanos;
     private long quarantinedBytes;
 
-    NodeReports(NodeOptions options, long epoch, Backing backing, SessionTable sessions, LeaseRegister leases,
-            MemoryDesk memory) {
+    NodeReports(NodeOptions options, long epoch, LeaseBacking backing, SessionTable sessions, Servers servers, MemoryDesk memory) {
         this.options = options;
         this.epoch = epoch;
         this.backing = backing;
         this.sessions = sessions;
-        this.leases = leases;
+        this.servers = servers;
         this.memory = memory;
         clock = options.clock();
         startNanos = clock.getAsLong();
@@ -42,12 +41,12 @@ final class NodeReports {
             quarantinedBytes = memory.quarantinedBytes();
         }
         NodeMemory space = memory.memory();
-        return new NodeReport(options.node(), epoch, now - startNanos, backing.kind(),
+        return new NodeReport(options.node(), epoch, now - startNanos, backing,
                 new NodeReport.Memory(options.memoryBytes(), space.bytesOf(AccessPolicy.Kind.SESSION),
                         space.bytesOf(AccessPolicy.Kind.NAMED), space.bytesOf(AccessPolicy.Kind.HEAP), quarantinedBytes,
                         space.freeBytes()),
-                new NodeReport.InUse(sessions.clientCount(), options.maxSessions(), leases.size(), options.maxLeases(),
-                        backing.inUse(), leases.claims()),
-                leases.activity().report());
+                new NodeReport.InUse(sessions.clientCount(), options.maxSessions(), servers.leases(), options.maxLeases(),
+                        servers.keysInUse(), servers.lockedRanges()),
+                NodeActivity.report(servers.partitions().map(partition -> partition.activity).toList()));
     }
 }

@@ -7,12 +7,11 @@ import io.leasehold.lease.internal.node.grant.NodeSession;
 import io.leasehold.lease.internal.node.memory.Account;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
 import io.leasehold.lease.internal.protocol.RefusedException;
-import java.util.Collection;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
 
-/// Holds each principal to its quota of sessions and leases. Only the control thread uses it.
+/// Holds each principal to its quota of sessions, and gives it its account. Only the control thread uses it.
 final class Quotas {
     private static final System.Logger LOG = System.getLogger(Quotas.class.getName());
     /// A session that reconnects has two control connections for a moment, and a refused one has its own until it has left.
@@ -60,14 +59,6 @@ final class Quotas {
         int max = account.quota().sessions();
         if (max != Quota.UNLIMITED.sessions() && clients.filter(session -> session.account.equals(account)).count() >= max) {
             throw new RefusedException(Reason.OUT_OF_SESSIONS, "'" + principal + "' has reached its quota of " + max + " sessions");
-        }
-    }
-
-    static void checkMoreLeases(NodeSession asking, int count, Collection<NodeSession> sessions) throws RefusedException {
-        int max = asking.account.quota().leases();
-        if (max != Quota.UNLIMITED.leases() && count + sessions.stream().filter(session -> session.account.equals(asking.account))
-                .mapToLong(NodeSession::leasesHeldOrWanted).sum() > max) {
-            throw new RefusedException(Reason.OUT_OF_WORDS, "'" + asking.principal + "' has reached its quota of " + max + " leases");
         }
     }
 }

@@ -1,12 +1,9 @@
 package io.leasehold.lease.internal.node;
 
 import io.leasehold.lease.NodeOptions;
-import io.leasehold.lease.internal.node.fabric.Backing;
 import io.leasehold.lease.internal.node.grant.ControlConnection;
-import io.leasehold.lease.internal.node.grant.LeaseDemand;
-import io.leasehold.lease.internal.node.grant.LeaseRegister;
-import io.leasehold.lease.internal.node.grant.NodeLease;
 import io.leasehold.lease.internal.node.grant.NodeSession;
+import io.leasehold.lease.internal.node.grant.Partition;
 import io.leasehold.lease.internal.protocol.ControlMessage;
 import io.leasehold.lease.internal.protocol.ControlMessage.Acquire;
 import io.leasehold.lease.internal.protocol.ControlMessage.AcquireAll;
@@ -53,28 +50,27 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Retire;
 import io.leasehold.lease.internal.protocol.ControlMessage.RetireAs;
 import io.leasehold.lease.internal.protocol.ControlMessage.Unprotect;
 import io.leasehold.lease.internal.protocol.ControlMessage.Upgrade;
+import io.leasehold.lease.internal.protocol.LeaseMessage;
 import io.leasehold.lease.internal.protocol.RefusedException;
 import java.lang.System.Logger.Level;
 import java.util.ArrayDeque;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.OptionalLong;
-import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /// Serves the requests of clients. Leases are only queued here, for the next commit; everything else is done at once. For the
-/// control thread.
+/// control thread, which gets the requests that a server thread does not serve.
 final class RequestDesk {
-    // No request waits longer; a client asks anew.
-    private static final long PATIENCE_MAX_NANOS = 3_600_000_000_000L;
     private static final int RETRIES_A_TURN = 256;
 
     private static final System.Logger LOG = System.getLogger(RequestDesk.class.getName());
 
     private final NodeOptions options;
-    private final Backing backing;
     private final SessionTable sessions;
-    private final LeaseRegister leases;
+    private final LeaseDesk leases;
+    private final LeaseMessage asked = new LeaseMessage();
+    private final Consumer<Runnable> controlThread;
     private final MemoryDesk memory;
     private final LongSupplier clock;
     private final NodeReports reports;
@@ -84,11 +80,11 @@ final class RequestDesk {
     private record Waiting(NodeSession session, long requestId, Request request, MemoryWaits.Horizon until) {
     }
 
-    RequestDesk(NodeOptions options, Backing backing, SessionTable sessions, LeaseRegister leases, MemoryDesk memory,
-            NodeReports reports) {
+    RequestDesk(NodeOptions options, SessionTable sessions, LeaseDesk leases, MemoryDesk memory, NodeReports reports,
+            Consumer<Runnable> controlThread) {
+        this.controlThread = controlThread;
         this.reports = reports;
         this.options = options;
-        this.backing = backing;
         this.sessions = sessions;
         this.leases = leases;
         this.memory = memory;
@@ -96,9 +92,9 @@ final class RequestDesk {
     }
 
     /// Serves a request that arrived on `connection` at `arrivedNanos`; a client that breaks the protocol fails its connection.
-    void serve(ControlConnection connection, long requestId, Request request, long arrivedNanos) {
+    void serve(Partition partition, ControlConnection connection, long requestId, Request request, long arrivedNanos) {
         if (request instanceof Hello hello) {
-            introduce(connection, requestId, hello);
+            introduce(connection, partition, requestId, hello);
             return;
         }
         NodeSession session = connection.session();
@@ -110,7 +106,7 @@ final class RequestDesk {
             connection.send(requestId, new ControlMessage.Failed(Reason.SESSION_ENDED, "the session has ended"));
             return;
         }
-        sessions.seen(session, arrivedNanos);
+        session.see(arrivedNanos);
         switch (request) {
             // Carried out again when they are repeated: a clock's answer must be fresh, and keys are too long to remember.
             case Beat(long clientNanos) -> {
@@ -122,24 +118,23 @@ final class RequestDesk {
                 connection.flush();
             }
             case MoreKeys more -> connection.send(requestId, answer(session, more));
-            default -> serveOnce(connection, session, requestId, request);
+            default -> {
+                if (connection.isNew(session, requestId)) {
+                    serveNew(session, requestId, request);
+                }
+            }
         }
     }
 
-    private void introduce(ControlConnection connection, long requestId, Hello hello) {
+    private void introduce(ControlConnection connection, Partition partition, long requestId, Hello hello) {
+        if (connection.isFailed()) {
+            // It must not take the session from a later connection.
+            return;
+        }
         try {
-            connection.send(requestId, sessions.hello(connection, hello));
+            connection.send(requestId, sessions.hello(connection, partition, hello));
         } catch (RefusedException e) {
             connection.send(requestId, e.reply());
-        }
-    }
-
-    private void serveOnce(ControlConnection connection, NodeSession session, long requestId, Request request) {
-        switch (session.replies.see(requestId)) {
-            case NEW -> serveNew(session, requestId, request);
-            case ANSWERED -> connection.send(requestId, session.replies.reply(requestId));
-            case UNANSWERED -> { }
-            case TOO_MANY -> connection.fail();
         }
     }
 
@@ -151,8 +146,8 @@ final class RequestDesk {
             case Acquire acquire -> acquire(session, requestId, OptionalLong.empty(), acquire, List.of());
             case AcquireAll(Acquire first, List<Range> others) -> acquire(session, requestId, OptionalLong.empty(), first, others);
             case AcquireIn in -> acquire(session, requestId, OptionalLong.of(in.allocation()), in.first(), in.others());
-            case Upgrade upgrade -> upgrade(session, requestId, upgrade);
-            case Relinquish relinquish -> relinquish(session, requestId, relinquish);
+            case Upgrade upgrade -> leases.upgrade(session, requestId, upgrade, clock.getAsLong());
+            case Relinquish(List<Long> ids) -> leases.serve(session, asked.set(requestId, ids), clock.getAsLong());
             case Goodbye() -> {
                 session.answer(requestId, new Done());
                 sessions.end(session, "the session said goodbye");
@@ -183,7 +178,8 @@ final class RequestDesk {
 
     private void serveNow(NodeSession session, long requestId, Request request) {
         if (request instanceof AllocateLeased leased) {
-            allocateLeased(session, requestId, leased);
+            leases.allocateLeased(session, asked.set(requestId, OptionalLong.empty(), leased.acquire(), List.of()), leased.hint(),
+                    memory.sessionAllocations(), controlThread, clock.getAsLong());
         } else {
             session.answer(requestId, answer(session, request));
         }
@@ -218,70 +214,7 @@ final class RequestDesk {
     }
 
     private void acquire(NodeSession session, long requestId, OptionalLong allocation, Acquire request, List<Range> others) {
-        try {
-            checkMoreLeases(session, 1 + others.size());
-            leases.request(session, requestId, memory.wanted(session, allocation, request, others),
-                    Math.min(request.patienceNanos(), PATIENCE_MAX_NANOS), LeaseDemand.Outcome.IGNORED);
-        } catch (RefusedException e) {
-            refuseLease(session, requestId, e);
-        }
-    }
-
-    private void upgrade(NodeSession session, long requestId, Upgrade request) {
-        try {
-            checkMoreLeases(session, 1);
-            leases.request(session, requestId, List.of(memory.upgradeOf(session, request)),
-                    Math.min(request.patienceNanos(), PATIENCE_MAX_NANOS), LeaseDemand.Outcome.IGNORED);
-        } catch (RefusedException e) {
-            refuseLease(session, requestId, e);
-        }
-    }
-
-    private void allocateLeased(NodeSession session, long requestId, AllocateLeased request) {
-        try {
-            checkMoreLeases(session, 1);
-            LeaseDemand.Wanted wanted = memory.sessionAllocations().allocateLeased(session, request);
-            // Nobody holds a lease on new memory, so there is nothing to wait for.
-            leases.request(session, requestId, List.of(wanted), 0,
-                    isGranted -> memory.sessionAllocations().settle(session, wanted.space(), isGranted));
-        } catch (RefusedException e) {
-            refuseLease(session, requestId, e);
-        }
-    }
-
-    private void checkMoreLeases(NodeSession session, int count) throws RefusedException {
-        if (session.generation == 0 && session.asked == null) {
-            throw new RefusedException(Reason.BAD_REQUEST, "the session has never activated a data queue pair");
-        }
-        Quotas.checkMoreLeases(session, count, sessions.all());
-    }
-
-    private void refuseLease(NodeSession session, long requestId, RefusedException refusal) {
-        leases.activity().refused(refusal.reply().reason(), refusal.reply().detail());
-        session.answer(requestId, refusal.reply());
-    }
-
-    private void relinquish(NodeSession session, long requestId, Relinquish request) {
-        Set<NodeLease> ending = new LinkedHashSet<>();
-        for (long id : request.leases()) {
-            // Only the session's own: the ids of others mean nothing here.
-            NodeLease lease = session.leases.get(id);
-            if (lease != null) {
-                ending.add(lease);
-            }
-        }
-        if (ending.isEmpty()) {
-            session.answer(requestId, new Done());
-            return;
-        }
-        int[] left = {ending.size()};
-        for (NodeLease lease : ending) {
-            leases.end(lease, () -> {
-                if (--left[0] == 0) {
-                    session.answer(requestId, new Done());
-                }
-            });
-        }
+        leases.serve(session, asked.set(requestId, allocation, request, others), clock.getAsLong());
     }
 
     /// The answer to a request that needs no wait.
@@ -326,7 +259,7 @@ final class RequestDesk {
             throw new RefusedException(Reason.NOT_PERMITTED,
                     "the node protects its memory; start it with NodeOptions.allowingUnprotected()");
         }
-        int key = backing.unprotectedKey(session);
+        int key = session.partition.device.backing().unprotectedKey(session);
         session.isUnprotected = true;
         LOG.log(Level.DEBUG, "a session has taken the key to all memory");
         return new ControlMessage.Unprotected(key);

@@ -1,7 +1,6 @@
 package io.leasehold.lease.internal.node;
 
 import io.leasehold.lease.AccessPolicy;
-import io.leasehold.lease.internal.node.grant.LeaseDemand;
 import io.leasehold.lease.internal.node.grant.NodeSession;
 import io.leasehold.lease.internal.node.grant.Permissions;
 import io.leasehold.lease.internal.node.memory.Account;
@@ -9,7 +8,6 @@ import io.leasehold.lease.internal.node.memory.Allocation;
 import io.leasehold.lease.internal.node.memory.Allocation.Use;
 import io.leasehold.lease.internal.node.memory.NodeMemory;
 import io.leasehold.lease.internal.node.memory.Pool;
-import io.leasehold.lease.internal.protocol.ControlMessage.Acquire;
 import io.leasehold.lease.internal.protocol.ControlMessage.AllocateLeased;
 import io.leasehold.lease.internal.protocol.ControlMessage.AllocatePooled;
 import io.leasehold.lease.internal.protocol.ControlMessage.Allocated;
@@ -40,27 +38,18 @@ final class SessionAllocations {
         return new Allocated(space.offset(), space.lengthBytes());
     }
 
-    /// Allocates memory for the lease that `request` asks for. The caller must [settle][#settle] it. Until then it is not the session's,
-    /// so no other request can lease it or free it.
-    LeaseDemand.Wanted allocateLeased(NodeSession session, AllocateLeased request) throws RefusedException {
-        Acquire acquire = request.acquire();
-        if (acquire.offset() != 0 || acquire.wholeChunk()) {
-            throw MemoryDesk.bad("the lease of an allocation covers exactly that allocation");
-        }
-        MemoryDesk.checkForm(acquire, 0, acquire.lengthBytes());
-        permissions.checkMayLease(session, new Use.OfSession(session.id).target(), acquire);
-        Allocation space = takeFor(session, request.hint(), acquire.lengthBytes());
-        try {
-            return new LeaseDemand.Wanted(space, desk.termsOf(acquire, space, space.offset(), space.lengthBytes()));
-        } catch (RefusedException e) {
-            desk.free(space);
-            throw e;
-        }
+    /// Allocates memory for a lease. The caller must [settle][#settle] it. Until then it is not the session's, so no other request can
+    /// lease it or free it.
+    Allocation allocatePending(NodeSession session, String hint, long bytes) throws RefusedException {
+        Allocation space = takeFor(session, hint, bytes);
+        space.setPending(true);
+        return space;
     }
 
-    /// Gives the session the memory of [#allocateLeased] if its lease was granted, and frees it otherwise.
+    /// Gives the session the memory of [#allocatePending] if its lease was granted, and frees it otherwise.
     void settle(NodeSession session, Allocation space, boolean isGranted) {
-        if (isGranted) {
+        if (isGranted && !session.ended) {
+            space.setPending(false);
             session.memory.put(space.offset(), space);
         } else {
             desk.free(space);

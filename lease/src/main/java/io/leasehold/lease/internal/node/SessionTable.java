@@ -2,18 +2,17 @@ package io.leasehold.lease.internal.node;
 
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.internal.node.call.NodeCalls;
-import io.leasehold.lease.internal.node.fabric.Backing;
 import io.leasehold.lease.internal.node.fabric.Closer;
 import io.leasehold.lease.internal.node.fabric.DataDomain;
 import io.leasehold.lease.internal.node.fabric.DataPath;
+import io.leasehold.lease.internal.node.fabric.FabricPart;
 import io.leasehold.lease.internal.node.fabric.Leftovers;
 import io.leasehold.lease.internal.node.fabric.NodeFabric;
 import io.leasehold.lease.internal.node.fabric.WordRow;
 import io.leasehold.lease.internal.node.grant.ControlConnection;
-import io.leasehold.lease.internal.node.grant.LeaseCommit;
-import io.leasehold.lease.internal.node.grant.LeaseRegister;
 import io.leasehold.lease.internal.node.grant.NodeSession;
 import io.leasehold.lease.internal.node.grant.NodeSession.AskedActivation;
+import io.leasehold.lease.internal.node.grant.Partition;
 import io.leasehold.lease.internal.node.memory.Account;
 import io.leasehold.lease.internal.node.memory.Allocation;
 import io.leasehold.lease.internal.node.stream.NodeStreams;
@@ -30,7 +29,6 @@ import io.leasehold.lease.internal.time.SystemClock;
 import io.leasehold.lease.internal.time.TimingWheel;
 import io.leasehold.rdma.RdmaException;
 import java.lang.System.Logger.Level;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -58,11 +56,8 @@ final class SessionTable {
     private final long epoch;
     private final LongSupplier clock;
     private final NodeFabric fabric;
-    private final Backing backing;
     private final TimingWheel<Runnable> wheel;
-    private final LeaseRegister leases;
-    private final LeaseCommit commit;
-    private final Activation activation;
+    private final Servers servers;
     private final MemoryDesk memory;
     private final NodeCalls calls;
     private final NodeStreams streams;
@@ -73,23 +68,18 @@ final class SessionTable {
     private final Map<UUID, NodeSession> sessions = new LinkedHashMap<>();
     // Those whose activation is to be carried out, if its queue pair is connected, in the order they asked.
     private final LinkedHashSet<NodeSession> activating = new LinkedHashSet<>();
-    private boolean behind;
-    private long taken;
     private long lookedNanos;
     private long lookedSystemNanos = SystemClock.NANOS.getAsLong();
-    // How long the node was away, in all.
-    private long awayNanos;
 
     /// @param epoch a number that no other run of this node has; not 0
     /// @param whenClosed has a task run on the control thread, from any other
-    SessionTable(NodeOptions options, long epoch, NodeFabric fabric, TimingWheel<Runnable> wheel, LeaseRegister leases,
-            LeaseCommit commit, MemoryDesk memory, NodeCalls calls, Leftovers leftovers, Closer closer, Consumer<Runnable> whenClosed) {
+    SessionTable(NodeOptions options, long epoch, NodeFabric fabric, TimingWheel<Runnable> wheel, Servers servers,
+            MemoryDesk memory, NodeCalls calls, Leftovers leftovers, Closer closer, Consumer<Runnable> whenClosed) {
         this.options = options;
         this.epoch = epoch;
         this.fabric = fabric;
         this.wheel = wheel;
-        this.leases = leases;
-        this.commit = commit;
+        this.servers = servers;
         this.memory = memory;
         this.calls = calls;
         streams = new NodeStreams(options.node());
@@ -97,8 +87,6 @@ final class SessionTable {
         this.closer = closer;
         this.whenClosed = whenClosed;
         quotas = new Quotas(options.policy());
-        backing = fabric.backing();
-        activation = new Activation(fabric);
         clock = options.clock();
         lookedNanos = clock.getAsLong();
     }
@@ -127,7 +115,7 @@ final class SessionTable {
     // ---- beginning
 
     /// Makes a session, or goes on with it on a new control connection.
-    Welcome hello(ControlConnection connection, Hello hello) throws RefusedException {
+    Welcome hello(ControlConnection connection, Partition partition, Hello hello) throws RefusedException {
         if (!hello.session().equals(connection.claimed())) {
             throw new RefusedException(Reason.BAD_REQUEST, "the session is not the one of the connection request");
         }
@@ -143,9 +131,11 @@ final class SessionTable {
         }
         NodeSession session = sessions.get(hello.session());
         if (session == null) {
-            session = begin(hello, principal);
+            session = begin(hello, principal, partition);
         } else if (!session.principal.equals(principal)) {
             throw new RefusedException(Reason.NOT_PERMITTED, "the session belongs to another principal");
+        } else if (session.partition != partition) {
+            throw new RefusedException(Reason.UNAVAILABLE, "the connection was made before the session began; connect again");
         }
         ControlConnection old = session.connection;
         if (old != null && old != connection) {
@@ -154,13 +144,13 @@ final class SessionTable {
         session.connection = connection;
         session.admission = connection.admission();
         connection.attach(session);
-        seen(session, clock.getAsLong());
+        session.see(clock.getAsLong());
         return new Welcome(epoch, options.node(), options.sessionTerm().toNanos(), options.maxTerm().toNanos(),
                 fabric.memory().address(), fabric.memory().byteSize(), session.row.memory().address(),
-                options.maxLeasesPerSession(), options.unprotected(), backing.kind(), clock.getAsLong());
+                options.maxLeasesPerSession(), options.unprotected(), fabric.backing(), clock.getAsLong());
     }
 
-    private NodeSession begin(Hello hello, String principal) throws RefusedException {
+    private NodeSession begin(Hello hello, String principal, Partition partition) throws RefusedException {
         if (hello.nodeEpochExpected() != 0) {
             throw sessionEnded();
         }
@@ -180,25 +170,26 @@ final class SessionTable {
         }
         WordRow row;
         try {
-            row = fabric.newRow(options.maxLeasesPerSession());
+            row = fabric.newRow(partition.device, options.maxLeasesPerSession());
         } catch (RdmaException e) {
             throw new RefusedException(Reason.OUT_OF_SESSIONS, "no lease words for another session: " + e.getMessage());
         }
-        NodeSession session = new NodeSession(hello.session(), principal, account, row, clock, this::termOver);
+        NodeSession session = new NodeSession(hello.session(), principal, account, partition, row, clock, this::termOver);
         try {
-            backing.enter(session);
+            session.partition.device.backing().enter(session);
         } catch (RdmaException e) {
             row.close();
             throw new RefusedException(Reason.OUT_OF_SESSIONS, "no protection for another session: " + e.getMessage());
         }
         sessions.put(session.id, session);
+        servers.add(session);
         calls.tenants().begin(session);
         if (client != null) {
             calls.delegations().add(session);
         } else {
-            leases.activity().sessionBegan();
+            session.partition.activity.sessionBegan();
         }
-        seen(session, clock.getAsLong());
+        session.see(clock.getAsLong());
         wheel.set(session.term, session.seenNanos + options.sessionTerm().toNanos());
         return session;
     }
@@ -214,17 +205,14 @@ final class SessionTable {
         return new RefusedException(Reason.SESSION_ENDED, "the node does not know the session: it has ended");
     }
 
-    /// Says how far the node is with what has arrived; while a sign of life may be among it, no session ends for its silence.
-    ///
-    /// @param isBehind whether there may be messages that were not looked at
-    /// @param completionsTaken how many completions were taken since the node was started
-    /// @param nowNanos the node's clock
-    void looked(boolean isBehind, long completionsTaken, long nowNanos) {
-        behind = isBehind;
-        taken = completionsTaken;
+    /// Notes that the control thread is at work. The time for which it was away does not count as the sessions' silence.
+    void looked(long nowNanos) {
         // One clock, but in tests.
         long systemNanos = clock == SystemClock.NANOS ? nowNanos : SystemClock.NANOS.getAsLong();
-        awayNanos += absence(nowNanos, systemNanos);
+        long awayNanos = absence(nowNanos, systemNanos);
+        if (awayNanos > 0) {
+            sessions.values().forEach(session -> session.awayNanos += Math.clamp(nowNanos - session.seenNanos, 0, awayNanos));
+        }
         lookedNanos = nowNanos;
         lookedSystemNanos = systemNanos;
     }
@@ -235,20 +223,13 @@ final class SessionTable {
         return nanos > ABSENCE_NANOS ? nanos : 0;
     }
 
-    /// The session gave a sign of life at `nowNanos`.
-    void seen(NodeSession session, long nowNanos) {
-        session.seenNanos = nowNanos;
-        session.awayNanos = awayNanos;
-        session.silentSince = -1;
-    }
-
-    /// Whether a sign of life may have arrived before the silence was noticed, and was not looked at yet. All that had arrived was,
-    /// when as many completions were taken since as their queue can hold: a flood keeps nobody alive.
+    /// Whether a sign of life may have arrived before the silence was noticed, and was not looked at yet. A flood keeps nobody alive.
     private boolean mayHaveSpoken(NodeSession session) {
+        ControlQueue queue = servers.of(session.partition).queue;
         if (session.silentSince < 0) {
-            session.silentSince = taken;
+            session.silentSince = queue.taken();
         }
-        return behind && taken - session.silentSince < fabric.controlCompletions().capacity();
+        return queue.mayHoldMessageSince(session.silentSince);
     }
 
     private void termOver(NodeSession session) {
@@ -256,7 +237,7 @@ final class SessionTable {
             return;
         }
         // What clients said while the node was away may still be on its way to it: silence counts while the node listens.
-        long ends = session.seenNanos + options.sessionTerm().toNanos() + awayNanos - session.awayNanos;
+        long ends = session.seenNanos + options.sessionTerm().toNanos() + session.awayNanos;
         long now = clock.getAsLong();
         if (ends - now > 0) {
             // Signs of life do not touch the timer: it looks for them when it is due.
@@ -265,7 +246,7 @@ final class SessionTable {
             wheel.set(session.term, now + BEHIND_NANOS);
         } else {
             LOG.log(Level.DEBUG, "session {0} gave no sign of life for {1}; it ends", session.id, options.sessionTerm());
-            leases.activity().sessionFellSilent();
+            session.partition.activity.sessionFellSilent();
             end(session, "the session gave no sign of life for " + options.sessionTerm());
             if (session.connection != null) {
                 // Who is silent takes no answers either, and the connection would keep its place until they are out.
@@ -278,9 +259,10 @@ final class SessionTable {
 
     /// Leave to make a data queue pair.
     ///
+    /// @param device of the session's server thread
     /// @param domain where
     /// @param waitNanos how long to wait before; too long if it is more than the patience that was given
-    record Leave(DataDomain domain, long waitNanos) {
+    record Leave(FabricPart device, DataDomain domain, long waitNanos) {
     }
 
     /// Whether a session may have another data queue pair; `null` if the node does not know it, or it is another principal's.
@@ -289,7 +271,8 @@ final class SessionTable {
     @Nullable Leave leave(UUID id, Optional<String> proven, long patienceNanos) {
         NodeSession session = sessions.get(id);
         return session == null || !proven.orElse(session.principal).equals(session.principal) ? null
-                : new Leave(backing.domain(session), session.connecting.next(clock.getAsLong(), patienceNanos));
+                : new Leave(session.partition.device, session.partition.device.backing().domain(session),
+                        session.connecting.next(clock.getAsLong(), patienceNanos));
     }
 
     /// Takes a data queue pair of a session, which is about to be connected; it replaces what had its index.
@@ -327,9 +310,9 @@ final class SessionTable {
     private void remove(NodeSession session, int index) {
         DataPath old = session.paths[index];
         if (old != null) {
-            commit.run();
+            servers.commit();
             if (session.active == old) {
-                activation.drop(session);
+                Activation.drop(session);
             }
             session.paths[index] = null;
             session.pathsClosing++;
@@ -379,7 +362,7 @@ final class SessionTable {
     private void activate(NodeSession session, AskedActivation asked, @Nullable DataPath path) {
         try {
             session.answer(asked.requestId(), activate(session, asked.request(), path));
-            leases.resume(session);
+            session.partition.demands.resume(session);
         } catch (RefusedException e) {
             session.answer(asked.requestId(), e.reply());
         }
@@ -398,15 +381,15 @@ final class SessionTable {
             // Who wants new keys without need only keeps the node busy.
             throw new RefusedException(Reason.BAD_REQUEST, "data queue pair " + request.index() + " is active, and has not failed");
         }
-        commit.run();
+        servers.commit();
         DataPath old = session.active;
         if (old != null) {
             remove(session, old.index());
         }
         if (session.generation > 0) {
-            leases.activity().recovered();
+            session.partition.activity.recovered();
         }
-        return activation.activate(session, path, request.generation());
+        return Activation.activate(session, path, request.generation());
     }
 
     /// More of the keys of the last activation.
@@ -437,15 +420,14 @@ final class SessionTable {
             return;
         }
         endDelegateOf(session, why);
-        commit.run();
-        leases.refuseAll(session, null, Reason.SESSION_ENDED, why);
+        servers.commit();
+        session.partition.demands.refuseAll(session, null, Reason.SESSION_ENDED, why);
         session.ended = true;
         endCalls(session);
         // First, so that no extension succeeds of a lease whose range may be another's already.
-        activation.dropWords(session);
-        leases.endAll(new ArrayList<>(session.leases.keySet()));
-        commit.run();
-        activation.drop(session);
+        Activation.dropWords(session);
+        servers.revoke(session.leases.sorted());
+        Activation.drop(session);
         for (int index = 0; index < NodeSession.PATHS_MAX; index++) {
             remove(session, index);
         }
@@ -454,6 +436,7 @@ final class SessionTable {
         wheel.cancel(session.term);
         activating.remove(session);
         sessions.remove(session.id);
+        servers.remove(session);
         calls.delegations().ended(session);
         for (long requestId : session.replies.unanswered()) {
             session.answer(requestId, new Failed(Reason.SESSION_ENDED, ControlCodec.detail(why)));
@@ -471,7 +454,7 @@ final class SessionTable {
 
     /// Frees what an ended session had of the device.
     private boolean vacate(NodeSession session) {
-        boolean vacant = activation.drop(session) && backing.leave(session);
+        boolean vacant = Activation.drop(session) && session.partition.device.backing().leave(session);
         if (vacant) {
             session.row.close();
         }
@@ -500,11 +483,11 @@ final class SessionTable {
 
     /// Ends all leases on `space`, and refuses all requests for it: it is about to be freed.
     void evict(Allocation space) {
-        commit.run();
+        servers.commit();
         for (NodeSession session : sessions.values()) {
-            leases.refuseAll(session, space, Reason.OUT_OF_BOUNDS, "the memory was freed");
+            session.partition.demands.refuseAll(session, space, Reason.OUT_OF_BOUNDS, "the memory was freed");
         }
-        leases.endAll(new ArrayList<>(space.leases()));
-        commit.run();
+        servers.commit();
+        servers.revoke(space.claims().all());
     }
 }

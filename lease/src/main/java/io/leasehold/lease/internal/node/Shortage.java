@@ -2,6 +2,7 @@ package io.leasehold.lease.internal.node;
 
 import io.leasehold.lease.HeapKind;
 import io.leasehold.lease.internal.node.memory.Allocation;
+import io.leasehold.lease.internal.node.memory.Claim;
 import io.leasehold.lease.internal.node.memory.NodeHeap;
 import java.util.Collection;
 import java.util.List;
@@ -17,7 +18,7 @@ final class Shortage {
     private static final long SEARCH_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
     private final Collection<NodeHeap> heaps;
-    private final Consumer<Collection<Long>> letExpire;
+    private final Consumer<Collection<Claim>> letExpire;
     private final LongSupplier clock;
     private long searchedNanos;
     private long lackedNanos;
@@ -27,7 +28,7 @@ final class Shortage {
     private List<Allocation> vacant = List.of();
 
     /// @param heaps a live view
-    Shortage(Collection<NodeHeap> heaps, Consumer<Collection<Long>> letExpire, LongSupplier clock) {
+    Shortage(Collection<NodeHeap> heaps, Consumer<Collection<Claim>> letExpire, LongSupplier clock) {
         this.heaps = heaps;
         this.letExpire = letExpire;
         this.clock = clock;
@@ -46,7 +47,7 @@ final class Shortage {
             searchedNanos = lackedNanos;
             heaps.forEach(NodeHeap::recallResident);
             vacant = heaps.stream().flatMap(each -> each.vacantChunks().stream()).toList();
-            letExpire.accept(vacant.stream().flatMap(chunk -> chunk.leases().stream()).toList());
+            letExpire.accept(vacant.stream().flatMap(chunk -> chunk.claims().all().stream()).toList());
         }
     }
 
@@ -64,7 +65,7 @@ final class Shortage {
 
     /// Whether a vacant chunk is about to return.
     boolean expectsChunks() {
-        return vacant.stream().anyMatch(chunk -> !chunk.leases().isEmpty());
+        return vacant.stream().anyMatch(Allocation::isLeased);
     }
 
     /// Whether compacting `heap` may help. A heap that only waits for its own quarantine gains nothing by it.

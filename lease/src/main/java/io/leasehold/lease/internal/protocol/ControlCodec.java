@@ -155,8 +155,8 @@ public final class ControlCodec {
     static final int DETAIL_BYTES_MAX = 1024;
 
     public static final int HEADER_BYTES = 16;
-    private static final int VERSION = 'L' << 8 | 4;
-    private static final int LENGTH_OFFSET = 4;
+    static final int VERSION = 'L' << 8 | 4;
+    static final int LENGTH_OFFSET = 4;
 
     private ControlCodec() {
     }
@@ -539,7 +539,7 @@ public final class ControlCodec {
     }
 
     /// The table above.
-    private static final class Opcode {
+    static final class Opcode {
         static final int HELLO = 1;
         static final int ACTIVATE = 2;
         static final int MORE_KEYS = 3;

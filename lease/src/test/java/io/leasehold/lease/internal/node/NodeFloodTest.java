@@ -231,7 +231,7 @@ final class NodeFloodTest {
     @Test
     void aRequestWaitsForWhatWasFreeWhenItCameAndForNothingElse() {
         NodeMemory memory = new NodeMemory(Arena.ofAuto().allocate(4 * MIB, 4096), new Random(1));
-        MemoryDesk desk = new MemoryDesk(OPTIONS, memory, new CallTargets(MemorySegment.NULL), Long.MAX_VALUE, _ -> { }, _ -> { });
+        MemoryDesk desk = new MemoryDesk(OPTIONS, memory, new CallTargets(MemorySegment.NULL), _ -> { }, _ -> { });
         Use use = new Use.Named(1, "n");
         Account account = new Account("", Quota.UNLIMITED);
         List<Allocation> freed = new ArrayList<>();

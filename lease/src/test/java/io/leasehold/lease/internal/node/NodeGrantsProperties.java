@@ -8,7 +8,7 @@ import io.leasehold.lease.LeaseMode;
 import io.leasehold.lease.NodeCounts;
 import io.leasehold.lease.NodeFixture;
 import io.leasehold.lease.RawClient;
-import io.leasehold.lease.internal.node.grant.RangeLocks;
+import io.leasehold.lease.internal.node.memory.RangeLocks;
 import io.leasehold.lease.internal.protocol.AccessBits;
 import io.leasehold.lease.internal.protocol.ControlMessage.Acquire;
 import io.leasehold.lease.internal.protocol.ControlMessage.Failed;

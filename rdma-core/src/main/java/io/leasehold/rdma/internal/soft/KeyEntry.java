@@ -42,10 +42,13 @@ final class KeyEntry {
     private MemorySegment.@Nullable Scope scope;
     private long base;
     private long length;
-    private int access;
+    private short access;
+    /// Whether it opens a window, and not a region.
+    private boolean isWindow;
     private @Nullable SoftProtectionDomain domain;
-    private @Nullable MemoryWindowType windowType;
+    /// The only one that a window of type 2 answers on. That is in its domain.
     private @Nullable WorkQueues queuePair;
+    private volatile @Nullable SoftMemoryWindow window;
 
     KeyEntry(int index, int variant) {
         this.index = index;
@@ -70,6 +73,15 @@ final class KeyEntry {
         return index;
     }
 
+    /// The window that owns it, if one does.
+    @Nullable SoftMemoryWindow window() {
+        return window;
+    }
+
+    void setWindow(SoftMemoryWindow owner) {
+        window = owner;
+    }
+
     /// Makes the entry open a range. It must be invalid and idle, and the caller the only one that changes it.
     ///
     /// @param memory the registered memory that the range lies in
@@ -84,9 +96,9 @@ final class KeyEntry {
         scope = memory.scope();
         base = newBase;
         length = newLength;
-        access = newAccess;
+        access = (short) newAccess;
         domain = newDomain;
-        windowType = type;
+        isWindow = type != null;
         queuePair = newQueuePair;
         STATE.setVolatile(this, VALID | (long) (key & RemoteKey.VARIANT_MASK) << VARIANT_SHIFT);
     }
@@ -140,7 +152,8 @@ final class KeyEntry {
         scope = null;
         domain = null;
         queuePair = null;
-        windowType = null;
+        isWindow = false;
+        window = null;
         access = 0;
         length = 0;
     }
@@ -158,7 +171,7 @@ final class KeyEntry {
 
     /// Whether the caller, who is inside, may touch the range from its own side.
     boolean allowsLocal(SoftProtectionDomain wanted, long address, long lengthBytes, boolean write) {
-        return windowType == null && domain == wanted && covers(address, lengthBytes)
+        return !isWindow && domain == wanted && covers(address, lengthBytes)
                 && (!write || AccessFlag.LOCAL_WRITE.in(access));
     }
 
@@ -167,24 +180,19 @@ final class KeyEntry {
         if (!right.in(access) || !covers(address, lengthBytes)) {
             return false;
         }
-        return switch (windowType) {
-            case null -> domain == arrival.domain();
-            case TYPE_1 -> domain == arrival.domain();
-            case TYPE_2A -> queuePair == arrival;
-            case TYPE_2B -> queuePair == arrival && domain == arrival.domain();
-        };
+        return queuePair == null ? domain == arrival.domain() : queuePair == arrival;
     }
 
     /// Whether windows may be bound to the range with `rights`. The caller is inside, or keeps the region from being closed.
     boolean allowsBind(SoftProtectionDomain wanted, long address, long lengthBytes, int rights) {
         boolean writes = AccessFlag.REMOTE_WRITE.in(rights) || AccessFlag.REMOTE_ATOMIC.in(rights);
-        return windowType == null && domain == wanted && AccessFlag.MW_BIND.in(access)
+        return !isWindow && domain == wanted && AccessFlag.MW_BIND.in(access)
                 && (!writes || AccessFlag.LOCAL_WRITE.in(access)) && lengthBytes > 0 && covers(address, lengthBytes);
     }
 
     /// Whether this is a window that `owner` can invalidate.
     boolean isTypeTwoOn(WorkQueues owner) {
-        return (windowType == MemoryWindowType.TYPE_2A || windowType == MemoryWindowType.TYPE_2B) && queuePair == owner;
+        return queuePair == owner;
     }
 
     private boolean covers(long address, long lengthBytes) {

@@ -4,8 +4,11 @@ import io.leasehold.rdma.RdmaError;
 import io.leasehold.rdma.RdmaException;
 import io.leasehold.rdma.RemoteKey;
 import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicReferenceArray;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /// All key entries of a device, found by the 24-bit index of a key.
@@ -68,6 +71,12 @@ final class KeyTable {
         }
         chunk.setRelease(slot & CHUNK_MASK, entry);
         return entry;
+    }
+
+    /// The windows that own entries.
+    synchronized List<SoftMemoryWindow> windows() {
+        return IntStream.range(0, slots).mapToObj(slot -> Objects.requireNonNull(find(slot * multiplier + offset << 8)).window())
+                .filter(Objects::nonNull).toList();
     }
 
     /// Takes back an entry that is invalid and idle.

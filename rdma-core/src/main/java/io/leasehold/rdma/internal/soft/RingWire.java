@@ -8,6 +8,7 @@ import io.leasehold.rdma.internal.NicClock;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -19,6 +20,8 @@ import org.jspecify.annotations.Nullable;
 /// futex, having told the peer to wake it. A caller that polls its completion queue takes in answers itself ([#advance]), without
 /// another thread in between; while the wire's thread sees somebody do that steadily, it naps and looks now and then whether
 /// it is still so. What a poller must not do, it leaves to the thread: running handlers and ending the wire.
+///
+/// A wire of a [RingCrew] has no pollers, and the crew's leader may stand in for its thread.
 ///
 /// **What the peer can do.** It can write anything into the file at any time. Everything taken from there is checked in
 /// [RingInput], [RingOutput], [FrameRequester] and [FrameResponder], and the memory of regions is never mapped into a peer.
@@ -48,6 +51,8 @@ final class RingWire implements RemoteWire {
     /// How long a peer may leave everything lying at least.
     private static final long SILENCE_MIN_NANOS = 3_000_000_000L;
     private static final long TICK_MAX_NANOS = 1_000_000_000L;
+    /// For how long a crew's leader polls a silent ring.
+    private static final long FOLLOW_NANOS = 4_000_000;
 
     private final WorkQueues own;
     private final SocketChannel channel;
@@ -61,6 +66,7 @@ final class RingWire implements RemoteWire {
     private final long responseNanos;
     private final long tickNanos;
     private final BooleanSupplier mayRest = this::mayRest;
+    private final @Nullable RingCrew crew;
 
     // Under the send lock.
     private boolean mapped = true;
@@ -78,6 +84,9 @@ final class RingWire implements RemoteWire {
     // Of the thread.
     private volatile boolean asleep;
     private volatile boolean napping;
+    private volatile boolean isFollowing;
+    /// The crew, while this thread leads it.
+    private @Nullable RingCrew led;
     private int seenLooks;
     private boolean wasLeft;
     private long napNanos = NAP_MIN_NANOS;
@@ -107,6 +116,7 @@ final class RingWire implements RemoteWire {
         requester = new FrameRequester(own, output);
         responder = new FrameResponder(own, output);
         life = new WireLifeCycle(this, own, requester, peer, LOG, false);
+        crew = own.sharesThread() ? own.device().sharedThreads().crew(own.threadGroup) : null;
     }
 
     @Override
@@ -295,8 +305,12 @@ final class RingWire implements RemoteWire {
         channel.write(ByteBuffer.wrap(opening));
         // What was posted meanwhile.
         handle();
-        while (!life.hasEnded()) {
-            turn();
+        try {
+            while (!life.hasEnded()) {
+                turn();
+            }
+        } finally {
+            resign();
         }
     }
 
@@ -342,13 +356,14 @@ final class RingWire implements RemoteWire {
         }
         // Not before: the peer waits for the answer.
         nowNanos = NicClock.nanos();
-        if (comes) {
+        boolean hasLed = led != null && led.serveFollowers(nowNanos);
+        if (comes || hasLed) {
             busyNanos = nowNanos;
         }
         // A poller that met a failure has left the rest in the ring.
         if (life.hasEffects() || !comes && life.isNotificationDue()) {
             life.runDeferred();
-        } else if (!comes && ending == null) {
+        } else if (!comes && !hasLed && ending == null) {
             rest();
         }
         if (ending != null) {
@@ -392,6 +407,7 @@ final class RingWire implements RemoteWire {
     /// Rests as long as there is reason to: not at all, or by yielding, napping or sleeping.
     private void rest() throws IOException {
         if (cramped) {
+            resign();
             demandRoom();
             return;
         }
@@ -400,12 +416,12 @@ final class RingWire implements RemoteWire {
             nap();
         } else if (nowNanos - busyNanos < patienceNanos) {
             napNanos = NAP_MIN_NANOS;
-            if (spin()) {
+            if (follows() || spin()) {
                 return;
             }
             if (!yielding.tryYield()) {
                 sleep();
-            } else if (!input.isEmpty()) {
+            } else if (hasWork()) {
                 patienceNanos = Math.min(PATIENCE_MAX_NANOS, patienceNanos + (patienceNanos >> 3));
             }
         } else {
@@ -422,7 +438,7 @@ final class RingWire implements RemoteWire {
         int most = ++spells % SPIN_TRIALS == 0 ? SPINS_MAX : spins;
         for (int i = 0; i < most; i++) {
             Thread.onSpinWait();
-            if (!input.isEmpty()) {
+            if (hasWork()) {
                 spins = Math.clamp(2L * i, spins, SPINS_MAX);
                 return true;
             }
@@ -464,6 +480,7 @@ final class RingWire implements RemoteWire {
     }
 
     private void sleep() {
+        resign();
         long nanos = tickNanos;
         if (requester.isNotReady()) {
             nanos = Math.clamp(requester.notReadyNanos() + own.receiverNotReadyNanos() - nowNanos, 1, tickNanos);
@@ -473,6 +490,66 @@ final class RingWire implements RemoteWire {
         asleep = false;
         nowNanos = NicClock.nanos();
         busyNanos = nowNanos;
+    }
+
+    private boolean hasWork() {
+        return hasInput() || (led != null && led.hasInput());
+    }
+
+    boolean hasInput() {
+        return !input.isEmpty();
+    }
+
+    /// Joins the crew, if there is one. Returns whether another thread has served this wire meanwhile.
+    private boolean follows() {
+        if (crew == null || led != null) {
+            return false;
+        }
+        if (crew.join(this)) {
+            led = crew;
+            return false;
+        }
+        while (isFollowing) {
+            LockSupport.park(this);
+        }
+        // The leader has been patient enough.
+        busyNanos -= PATIENCE_MAX_NANOS;
+        return true;
+    }
+
+    private void resign() {
+        if (led != null) {
+            led.resign();
+            led = null;
+        }
+    }
+
+    void setFollowing(boolean is) {
+        isFollowing = is;
+        if (!is) {
+            LockSupport.unpark(life.thread());
+        }
+    }
+
+    /// Handles the input of a follower on its leader's thread, and returns whether there was any.
+    boolean serveForOwnThread(long atNanos) {
+        if (!hasInput()) {
+            return false;
+        }
+        busyNanos = atNanos;
+        try {
+            handle();
+        } catch (IOException | RuntimeException | Error e) {
+            if (!life.hasFailure()) {
+                life.deferFailure(e);
+            }
+        }
+        return true;
+    }
+
+    /// Whether a follower has fallen silent, or has more to do than to handle input.
+    boolean needsOwnThread(long atNanos) {
+        return !mayRest() || atNanos - busyNanos > FOLLOW_NANOS || atNanos - checkedNanos > tickNanos || requester.isNotReady();
     }
 
     private boolean mayRest() {

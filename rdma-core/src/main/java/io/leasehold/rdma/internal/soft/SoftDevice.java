@@ -27,10 +27,8 @@ import io.leasehold.rdma.internal.stream.SoftwareDevice;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
-import java.nio.channels.ClosedChannelException;
 import java.security.SecureRandom;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -72,8 +70,6 @@ final class SoftDevice implements RdmaDevice, SoftwareDevice {
     private final Set<SoftProtectionDomain> domains = ConcurrentHashMap.newKeySet();
     private final Set<SoftCompletionQueue> completionQueues = ConcurrentHashMap.newKeySet();
     private final Set<SoftMemoryRegion> regions = ConcurrentHashMap.newKeySet();
-    private final Set<SoftMemoryWindow> windows = ConcurrentHashMap.newKeySet();
-    private final ConcurrentMap<Integer, SoftMemoryWindow> windowsByIndex = new ConcurrentHashMap<>();
     private final ConcurrentMap<Integer, SoftQueuePair> queuePairs = new ConcurrentHashMap<>();
     private final Set<TcpRequest> requests = ConcurrentHashMap.newKeySet();
     private final AtomicInteger regionCount = new AtomicInteger();
@@ -91,8 +87,7 @@ final class SoftDevice implements RdmaDevice, SoftwareDevice {
     private final ReentrantLock making = new ReentrantLock();
     /// An object was removed; of use to [#close()] alone.
     private final Condition removed = making.newCondition();
-    private final List<WireLoop> loops = new ArrayList<>();
-    private int nextLoop;
+    private final SharedThreads sharedThreads;
     private volatile boolean closed;
 
     private SoftDevice(DeviceOptions options, Tls tls) {
@@ -117,6 +112,7 @@ final class SoftDevice implements RdmaDevice, SoftwareDevice {
                 options.maxQueuePairs(), MAX_COMPLETION_QUEUES, MAX_COMPLETION_ENTRIES, MAX_REGIONS, options.maxWindows(),
                 MAX_WORK_REQUESTS, MAX_READ_ATOMIC, MAX_INLINE_BYTES, MAX_MESSAGE_BYTES, MAX_PRIVATE_DATA_BYTES,
                 Long.MAX_VALUE);
+        sharedThreads = new SharedThreads(name);
     }
 
     /// Opens a device and makes it known to the others of this JVM.
@@ -266,17 +262,14 @@ final class SoftDevice implements RdmaDevice, SoftwareDevice {
             reserve(windowCount, options.maxWindows(), "memory windows");
             KeyEntry entry = keys.allocate();
             var window = new SoftMemoryWindow(domain, type, entry);
-            windows.add(window);
-            windowsByIndex.put(entry.index(), window);
+            entry.setWindow(window);
             return window;
         });
     }
 
-    void remove(SoftMemoryWindow window, KeyEntry entry) {
+    void removeWindow(KeyEntry entry) {
         removing(() -> {
-            windowsByIndex.remove(entry.index());
             keys.release(entry);
-            windows.remove(window);
             windowCount.decrementAndGet();
         });
     }
@@ -337,7 +330,8 @@ final class SoftDevice implements RdmaDevice, SoftwareDevice {
 
     /// Invalidates the type 2 window with `key`, if it answers on `queuePair`.
     boolean invalidate(WorkQueues queuePair, int key) {
-        SoftMemoryWindow window = windowsByIndex.get(key >>> 8);
+        KeyEntry entry = keys.find(key);
+        SoftMemoryWindow window = entry == null ? null : entry.window();
         return window != null && window.invalidate(queuePair, key);
     }
 
@@ -496,8 +490,8 @@ final class SoftDevice implements RdmaDevice, SoftwareDevice {
     }
 
     @Override
-    public void shareThread(QueuePair queuePair) {
-        ownQueuePair(queuePair).queues().sharesThread = true;
+    public void shareThread(QueuePair queuePair, int group) {
+        ownQueuePair(queuePair).queues().threadGroup = group;
     }
 
     @Override
@@ -510,22 +504,8 @@ final class SoftDevice implements RdmaDevice, SoftwareDevice {
         return Calloc.allocate(bytes, arena);
     }
 
-    /// The loop for another connection. There is one for each core at most.
-    WireLoop nextLoop() throws IOException {
-        making.lock();
-        try {
-            if (closed) {
-                throw new ClosedChannelException();
-            }
-            if (nextLoop == loops.size()) {
-                loops.add(new WireLoop("leasehold-nic-" + attributes.name() + "-loop-" + nextLoop));
-            }
-            WireLoop loop = loops.get(nextLoop);
-            nextLoop = (nextLoop + 1) % Runtime.getRuntime().availableProcessors();
-            return loop;
-        } finally {
-            making.unlock();
-        }
+    SharedThreads sharedThreads() {
+        return sharedThreads;
     }
 
     /// Streams count downwards, so that they leave the decisions about queue pairs as they are.
@@ -652,7 +632,7 @@ final class SoftDevice implements RdmaDevice, SoftwareDevice {
         // All connections end at the same time; each may take as long as its peer lets it.
         List<SoftQueuePair> closing = queuePairs.values().stream().filter(SoftQueuePair::beginClose).toList();
         closing.forEach(SoftQueuePair::finishClose);
-        windows.forEach(SoftMemoryWindow::close);
+        keys.windows().forEach(SoftMemoryWindow::close);
         regions.forEach(SoftMemoryRegion::close);
         completionQueues.forEach(SoftCompletionQueue::abandon);
         domains.forEach(SoftProtectionDomain::abandon);
@@ -660,9 +640,7 @@ final class SoftDevice implements RdmaDevice, SoftwareDevice {
         long deadline = NicClock.deadline(CLOSING_PATIENCE);
         try {
             closePortIfIdle();
-            for (WireLoop loop : loops) {
-                loop.close(deadline);
-            }
+            sharedThreads.close(deadline);
             if (!awaitRemovals(deadline) | !timer.join(deadline - NicClock.nanos()) | !threads.stop(deadline)) {
                 LOG.log(System.Logger.Level.WARNING, "{0}: not all ended in time: {1}", attributes.name(), resources());
             }

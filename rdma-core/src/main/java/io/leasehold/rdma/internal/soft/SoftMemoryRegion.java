@@ -6,6 +6,7 @@ import io.leasehold.rdma.RdmaError;
 import io.leasehold.rdma.RdmaException;
 import java.lang.foreign.MemorySegment;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /// A registered piece of memory. Its local and remote key are the same number, as on most hardware; a region without remote
 /// rights opens nothing remotely because each right is checked.
@@ -16,7 +17,8 @@ final class SoftMemoryRegion implements MemoryRegion {
     private final int access;
     private final KeyEntry entry;
     private final int key;
-    private int boundWindows;
+    /// Negative once it is closed. Threads that bind windows on one region share no lock.
+    private final AtomicInteger boundWindows = new AtomicInteger();
     private volatile boolean closed;
 
     SoftMemoryRegion(SoftProtectionDomain domain, MemorySegment memory, int access, KeyEntry entry) {
@@ -45,17 +47,17 @@ final class SoftMemoryRegion implements MemoryRegion {
     /// Keeps the region open for a window on part of it.
     ///
     /// @return whether such a window may be bound; if so, [#release] must follow
-    synchronized boolean hold(SoftProtectionDomain wanted, long address, long lengthBytes, int rights) {
-        if (closed || !entry.allowsBind(wanted, address, lengthBytes, rights)) {
-            return false;
+    boolean hold(SoftProtectionDomain wanted, long address, long lengthBytes, int rights) {
+        boolean isHeld = boundWindows.incrementAndGet() > 0 && entry.allowsBind(wanted, address, lengthBytes, rights);
+        if (!isHeld) {
+            release();
         }
-        boundWindows++;
-        return true;
+        return isHeld;
     }
 
     /// A window on this region is no longer bound.
-    synchronized void release() {
-        boundWindows--;
+    void release() {
+        boundWindows.decrementAndGet();
     }
 
     @Override
@@ -94,8 +96,9 @@ final class SoftMemoryRegion implements MemoryRegion {
             if (closed) {
                 return;
             }
-            if (boundWindows > 0) {
-                throw new RdmaException(RdmaError.BUSY, boundWindows + " windows are bound to the region with key 0x"
+            int bound = boundWindows.compareAndExchange(0, Integer.MIN_VALUE);
+            if (bound > 0) {
+                throw new RdmaException(RdmaError.BUSY, bound + " windows are bound to the region with key 0x"
                         + Integer.toHexString(key) + "; invalidate or close them first");
             }
             closed = true;

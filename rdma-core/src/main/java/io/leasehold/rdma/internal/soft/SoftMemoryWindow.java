@@ -10,8 +10,10 @@ final class SoftMemoryWindow implements MemoryWindow {
     private static final int RIGHTS = AccessFlag.mask(AccessFlag.LOCAL_WRITE, AccessFlag.REMOTE_READ, AccessFlag.REMOTE_WRITE,
             AccessFlag.REMOTE_ATOMIC);
 
+    private static final MemoryWindowType[] TYPES = MemoryWindowType.values();
+
     private final SoftProtectionDomain domain;
-    private final MemoryWindowType type;
+    private final byte type;
     private final KeyEntry entry;
     private @Nullable SoftMemoryRegion region;
     private volatile int key;
@@ -19,7 +21,7 @@ final class SoftMemoryWindow implements MemoryWindow {
 
     SoftMemoryWindow(SoftProtectionDomain domain, MemoryWindowType type, KeyEntry entry) {
         this.domain = domain;
-        this.type = type;
+        this.type = (byte) type.ordinal();
         this.entry = entry;
         key = entry.key();
     }
@@ -37,7 +39,7 @@ final class SoftMemoryWindow implements MemoryWindow {
     /// @return whether it was bound; if not, nothing has changed
     synchronized boolean bind(WorkQueues binder, int newKey, SoftMemoryRegion target, long address, long lengthBytes,
             int rights) {
-        boolean typeOne = type == MemoryWindowType.TYPE_1;
+        boolean typeOne = type() == MemoryWindowType.TYPE_1;
         if (closed || domain != binder.domain() || !typeOne && (region != null || newKey >>> 8 != key >>> 8)) {
             return false;
         }
@@ -48,7 +50,7 @@ final class SoftMemoryWindow implements MemoryWindow {
         unbind();
         int next = typeOne ? entry.nextKey() : newKey;
         region = target;
-        entry.publish(next, target.memory(), target.space(), address, lengthBytes, rights, domain, type, typeOne ? null : binder);
+        entry.publish(next, target.memory(), target.space(), address, lengthBytes, rights, domain, type(), typeOne ? null : binder);
         key = next;
         domain.device().windowBound();
         return true;
@@ -77,7 +79,7 @@ final class SoftMemoryWindow implements MemoryWindow {
 
     @Override
     public MemoryWindowType type() {
-        return type;
+        return TYPES[type];
     }
 
     @Override
@@ -94,7 +96,7 @@ final class SoftMemoryWindow implements MemoryWindow {
             closed = true;
             unbind();
         }
-        domain.device().remove(this, entry);
+        domain.device().removeWindow(entry);
         domain.disown();
     }
 }

@@ -122,7 +122,7 @@ final class TcpWire implements RemoteWire {
         responder = new FrameResponder(own, output);
         output.putOpening(opening);
         channel.configureBlocking(false);
-        seat = own.sharesThread ? own.device().nextLoop().seat(this, TlsChannel.plainOf(channel)) : null;
+        seat = own.sharesThread() ? own.device().sharedThreads().loop(own.threadGroup).seat(this, TlsChannel.plainOf(channel)) : null;
         if (seat == null) {
             key();
         }

@@ -25,8 +25,8 @@ public final class WorkQueues {
     /// How long closing waits for the thread of a link.
     private static final long END_NANOS = 2_000_000_000L;
 
-    /// Whether a [WireLoop] is to serve its TCP connection.
-    volatile boolean sharesThread;
+    /// The queue pairs of a group share a thread; negative if this one does not.
+    volatile int threadGroup = -1;
     volatile boolean pingsRarely;
 
     private final SoftDevice device;
@@ -64,6 +64,10 @@ public final class WorkQueues {
         responder = new Responder(this, device.keys(), new Mischief(device.hostility(), ordinal, Mischief.OF_REQUESTS));
         sendMischief = new Mischief(device.hostility(), ordinal, Mischief.OF_SENDS);
         receiveMischief = new Mischief(device.hostility(), ordinal, Mischief.OF_RECEIVES);
+    }
+
+    boolean sharesThread() {
+        return threadGroup >= 0;
     }
 
     SoftDevice device() {
@@ -373,6 +377,10 @@ public final class WorkQueues {
 
     /// Lets those who poll the completion queues carry on a wire themselves.
     void addPolled(PolledWire polled) {
+        if (sharesThread()) {
+            // Its thread runs the handler that polls, and would take itself for a poller.
+            return;
+        }
         sendCompletions.addPolled(polled);
         if (receiveCompletions != sendCompletions) {
             receiveCompletions.addPolled(polled);

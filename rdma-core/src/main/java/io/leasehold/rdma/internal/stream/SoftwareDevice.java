@@ -13,9 +13,9 @@ public interface SoftwareDevice {
     /// @throws io.leasehold.rdma.RdmaException as connecting a queue pair does
     ByteStream connectStream(EndpointAddress remote, byte[] privateData, Duration timeout);
 
-    /// Has an event loop serve a queue pair's TCP connection, instead of a thread of its own. It must not be connected yet, and the
-    /// handlers of its completion queues must not block.
-    void shareThread(QueuePair queuePair);
+    /// Has one thread serve the connections of all queue pairs of a `group`, over TCP, and another over shared memory. The queue pair
+    /// must not be connected yet, and the handlers of its completion queues must not block.
+    void shareThread(QueuePair queuePair, int group);
 
     /// Has a queue pair's TCP connection put up with half a minute of silence, because heartbeats on another one show that the peer lives.
     /// Requests time out as before. It must not be connected yet.

@@ -26,7 +26,7 @@ final class SoftwareDeviceTest {
         try (Pair.Side client = new Pair.Side(TCP, 64, options -> options.withTimeouts(hour, hour));
                 Pair.Side server = new Pair.Side(TCP, 64, options -> options.withTimeouts(hour, hour));
                 Listener listener = server.device.listen(request -> request.accept(server.queuePair, new byte[0]))) {
-            ((SoftwareDevice) server.device).shareThread(server.queuePair);
+            ((SoftwareDevice) server.device).shareThread(server.queuePair, 0);
             client.queuePair.connect(listener.address(), new byte[0], Duration.ofSeconds(30));
             for (int i = 0; i < 40; i++) {
                 server.queuePair.postReceive(i, server.region, 0, 64);

@@ -19,7 +19,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
 import java.util.function.Supplier;
 
-/// Serves the two-sided accesses of one connection. They run on the control thread, which also ends leases, so none outlasts its lease.
+/// Serves the two-sided accesses of one connection. They run on the control thread, which keeps leases from ending meanwhile.
 final class LeaseAccesses {
     private final NodeSession session;
     private final NodeFabric fabric;
@@ -89,8 +89,8 @@ final class LeaseAccesses {
         if (lease == null || session.ended || lease.state == NodeLease.State.BEGINNING || lease.state == NodeLease.State.ENDED) {
             throw AccessDeniedException.of("the session has no lease " + access.lease() + ", or that has ended", null);
         }
-        long offset = lease.terms.offset() + access.offset();
-        boolean isInside = access.offset() >= 0 && access.offset() <= lease.terms.lengthBytes() - access.lengthBytes();
+        long offset = lease.offset() + access.offset();
+        boolean isInside = access.offset() >= 0 && access.offset() <= lease.lengthBytes() - access.lengthBytes();
         boolean isAligned = access.verb().right() != AccessRight.ATOMIC || offset % Long.BYTES == 0;
         if (!isInside || !isAligned || !AccessBits.allows(lease.terms.access(), access.verb().right())) {
             throw AccessDeniedException.of("lease " + access.lease() + " does not allow a " + access.verb() + " of " + access.lengthBytes()

@@ -1,17 +1,13 @@
 package io.leasehold.lease.internal.node.fabric;
 
-import io.leasehold.lease.LeaseBacking;
 import io.leasehold.lease.internal.protocol.RefusedException;
 import io.leasehold.rdma.RdmaException;
 
 /// What opens the node's memory to sessions: to each lease its range, to each session its row of lease words. [WindowBacking] does
 /// it by memory windows, [RegionBacking] by memory regions.
 ///
-/// For the control thread; closed after it has ended.
-public sealed interface Backing extends AutoCloseable permits WindowBacking, RegionBacking {
-    /// Which of the two it is.
-    LeaseBacking kind();
-
+/// Each server thread has one, for its own sessions.
+public sealed interface Backing permits WindowBacking, RegionBacking {
     /// A session begins.
     ///
     /// @throws RdmaException if the device has no room for it
@@ -25,15 +21,24 @@ public sealed interface Backing extends AutoCloseable permits WindowBacking, Reg
     /// Where the data queue pairs of a session are to be made.
     DataDomain domain(Grantee session);
 
-    /// An opening of a lease's range.
+    /// An opening that is not open yet.
     ///
     /// @throws RefusedException if there is no room for it
-    Opening take(Grantee session, LeaseTerms terms) throws RefusedException;
+    Opening take(Grantee session) throws RefusedException;
 
-    /// An opening of the session's row of lease words, for atomics only.
+    /// Has a range opened on the session's active queue pair.
+    void open(Grantee session, Opening opening, long offset, long lengthBytes, int access);
+
+    /// Has the session's row of lease words opened, for atomics only.
+    void openRow(Grantee session, Opening opening);
+
+    /// Has it closed, if that goes together with others; [#release] does what is left.
+    void close(Grantee session, Opening opening);
+
+    /// Gives back all that it is made of. Until this has answered `true` its key may still open the range.
     ///
-    /// @throws RefusedException if there is no room for it
-    Opening takeRow(Grantee session) throws RefusedException;
+    /// @return whether the key is dead; if not, this must be called again
+    boolean release(Opening opening);
 
     /// Carries out what openings were told.
     void run();
@@ -45,10 +50,4 @@ public sealed interface Backing extends AutoCloseable permits WindowBacking, Reg
     ///
     /// @throws RefusedException if there is no room for it
     int unprotectedKey(Grantee session) throws RefusedException;
-
-    /// Gives back what is left.
-    ///
-    /// @throws RdmaException if the device may still touch the node's memory
-    @Override
-    void close();
 }

@@ -6,7 +6,8 @@ import java.time.Duration;
 import java.util.function.LongSupplier;
 
 /// Waits for completions of requests that only the own device carries out: spinning first, for they take microseconds, and then
-/// for a second at most, over all completions of a round. For the control thread, which nobody interrupts.
+/// for a second at most, over all completions of a round. It keeps the interrupt status, since on the local link a client's thread
+/// may be the one that waits.
 final class CompletionWait {
     private static final int SPINS = 2_000;
     private static final Duration NAP = Duration.ofMillis(10);
@@ -15,6 +16,7 @@ final class CompletionWait {
     private final CompletionQueue queue;
     private final LongSupplier clock;
     private long waitedNanos;
+    private boolean wasInterrupted;
 
     /// @param clock of the system, whatever the node's clock is
     CompletionWait(CompletionQueue queue, LongSupplier clock) {
@@ -31,6 +33,15 @@ final class CompletionWait {
     ///
     /// @return `false` if the patience since [#restart] is used up
     boolean next(WorkCompletion into) {
+        boolean hasCompletion = awaitNext(into);
+        if (wasInterrupted) {
+            wasInterrupted = false;
+            Thread.currentThread().interrupt();
+        }
+        return hasCompletion;
+    }
+
+    private boolean awaitNext(WorkCompletion into) {
         int spins = 0;
         while (!queue.poll(into)) {
             if (spins < SPINS) {
@@ -55,7 +66,8 @@ final class CompletionWait {
                 return Math.min(clock.getAsLong() - start, NAP.toNanos());
             }
         } catch (InterruptedException e) {
-            // Nobody has a reason to interrupt the control thread, and it must not leave a chain half done.
+            // It must not leave a chain half done.
+            wasInterrupted = true;
         }
         return NAP.toNanos();
     }

@@ -8,9 +8,9 @@ import io.leasehold.rdma.RdmaError;
 import io.leasehold.rdma.RdmaException;
 import io.leasehold.rdma.SendBatch;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 import java.util.UUID;
-import org.jspecify.annotations.Nullable;
 
 /// The node's end of a data queue pair, and the chain of binds and invalidations that is being built for it.
 ///
@@ -26,40 +26,15 @@ public final class DataPath implements AutoCloseable {
     private final QueuePair queuePair;
     private final DataDomain domain;
     private final SendBatch batch;
-    private final List<Step> steps = new ArrayList<>();
+    /// The windows of the chain, in its order.
+    private final List<WindowPool.Window> steps = new ArrayList<>();
+    /// Which of them are bound, and not invalidated.
+    private final BitSet binds = new BitSet(STEPS_MAX);
+    /// The number of the chain, in the high half.
+    private long bell;
     private int failedAt;
     private boolean connected;
     private boolean broken;
-
-    /// One bind, or one invalidation, of a chain.
-    static final class Step {
-        private final WindowPool.Window window;
-        private final int key;
-        private final @Nullable MemoryRegion region;
-        private final long address;
-        private final long lengthBytes;
-        private final int access;
-        private boolean succeeded;
-
-        private Step(WindowPool.Window window, int key, @Nullable MemoryRegion region, long address, long lengthBytes,
-                int access) {
-            this.window = window;
-            this.key = key;
-            this.region = region;
-            this.address = address;
-            this.lengthBytes = lengthBytes;
-            this.access = access;
-        }
-
-        WindowPool.Window window() {
-            return window;
-        }
-
-        /// Whether it was carried out; known when the chain has been run.
-        boolean hasSucceeded() {
-            return succeeded;
-        }
-    }
 
     /// @param queuePair made in `domain`
     DataPath(UUID session, int index, QueuePair queuePair, DataDomain domain) {
@@ -120,36 +95,35 @@ public final class DataPath implements AutoCloseable {
     }
 
     /// Adds a bind of `window` to a range of `region`, under a new key.
-    Step bind(WindowPool.Window window, MemoryRegion region, long address, long lengthBytes, int access) {
-        Step step = new Step(window, window.nextKey(), region, address, lengthBytes, access);
-        steps.add(step);
-        return step;
+    void bind(WindowPool.Window window, MemoryRegion region, long address, long lengthBytes, int access) {
+        window.binding();
+        binds.set(steps.size());
+        batch.bindMemoryWindow(add(window), window.window(), window.nextKey(), region, address, lengthBytes, access);
     }
 
     /// Adds the invalidation of the key that `window` has.
-    Step invalidate(WindowPool.Window window) {
-        Step step = new Step(window, window.key(), null, 0, 0, 0);
-        steps.add(step);
-        return step;
+    void invalidate(WindowPool.Window window) {
+        batch.localInvalidate(add(window), window.key());
     }
 
-    /// Posts the chain; its completions carry `bell` and the position of their step.
+    /// Returns the id of a further request, which holds the number of the chain and the position of the step.
+    private long add(WindowPool.Window window) {
+        if (!steps.isEmpty()) {
+            batch.unsignalled();
+        }
+        steps.add(window);
+        return bell | steps.size() - 1;
+    }
+
+    /// Gives the next chain its number.
+    void begin(long newBell) {
+        bell = newBell;
+    }
+
+    /// Posts the chain.
     ///
     /// @return whether completions will come
-    boolean post(long bell) {
-        int last = steps.size() - 1;
-        for (int i = 0; i <= last; i++) {
-            Step step = steps.get(i);
-            if (step.region == null) {
-                batch.localInvalidate(bell | i, step.key);
-            } else {
-                batch.bindMemoryWindow(bell | i, step.window.window(), step.key, step.region, step.address, step.lengthBytes,
-                        step.access);
-            }
-            if (i < last) {
-                batch.unsignalled();
-            }
-        }
+    boolean post() {
         failedAt = steps.size();
         return batch.post() == PostStatus.POSTED;
     }
@@ -164,17 +138,19 @@ public final class DataPath implements AutoCloseable {
         return position == steps.size() - 1;
     }
 
-    /// All completions are in: tells each step how it ended, and begins a new chain.
+    /// All completions are in: tells each window how its step ended, and begins a new chain.
     void settle() {
         for (int i = 0; i < failedAt; i++) {
-            Step step = steps.get(i);
-            step.succeeded = true;
-            if (step.region != null) {
-                step.window.bound(step.key);
+            WindowPool.Window window = steps.get(i);
+            if (binds.get(i)) {
+                window.bound(window.nextKey());
+            } else {
+                window.invalidated();
             }
         }
         broken |= failedAt < steps.size();
         steps.clear();
+        binds.clear();
     }
 
     /// The chain could not be posted, or did not end in time: no step can be counted on, and the queue pair fails, so that
@@ -182,6 +158,7 @@ public final class DataPath implements AutoCloseable {
     public void abandon() {
         broken = true;
         steps.clear();
+        binds.clear();
         try {
             queuePair.toError();
         } catch (RdmaException e) {

@@ -9,7 +9,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /// What the device did not take back when it should have, and is asked to again and again. Whatever hangs on it waits: memory that
-/// a key may still open is given to nobody else. For the control thread.
+/// a key may still open is given to nobody else. Not thread-safe.
 public final class Leftovers {
     private static final long RETRY_NANOS = 100_000_000;
 

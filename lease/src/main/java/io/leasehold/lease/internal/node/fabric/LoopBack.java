@@ -29,7 +29,7 @@ import java.util.function.BiConsumer;
 /// Clients compare-and-swap their words through the device, and on real hardware the device's atomics and the processor's know
 /// nothing of each other; so the processor never writes such a word. The protection domain is one of its own: the keys that open
 /// the words here are of no use to a client's queue pair. For one thread.
-public final class LoopBack implements AutoCloseable {
+public final class LoopBack implements Swapper, AutoCloseable {
     private static final int DOORBELL_MAX = 256;
     private static final int FUTILE_TRIES_MAX = 4;
     /// A node that starts on a busy machine can wait, whereas a reconnection holds up the control thread and is tried again.
@@ -43,6 +43,7 @@ public final class LoopBack implements AutoCloseable {
     private final ProtectionDomain domain;
     private final CompletionQueue completions;
     private final CompletionWait wait;
+    private final WorkCompletion completion = new WorkCompletion();
     private final Arena arena = Arena.ofShared();
     private final MemoryRegion answers;
     private final QueuePairOptions options;
@@ -92,9 +93,11 @@ public final class LoopBack implements AutoCloseable {
     /// Carries out all swaps and waits for what they observed.
     ///
     /// @throws IllegalStateException if the device does not carry them out, however often they are tried
+    @Override
     public void swap(List<WordSwap> swaps) {
         for (int from = 0; from < swaps.size(); from += DOORBELL_MAX) {
-            List<WordSwap> doorbell = swaps.subList(from, Math.min(swaps.size(), from + DOORBELL_MAX));
+            List<WordSwap> doorbell =
+                    swaps.size() <= DOORBELL_MAX ? swaps : swaps.subList(from, Math.min(swaps.size(), from + DOORBELL_MAX));
             int done = post(doorbell);
             int futile = 0;
             while (done < doorbell.size()) {
@@ -139,8 +142,8 @@ public final class LoopBack implements AutoCloseable {
         int last = swaps.size() - 1;
         for (int i = 0; i <= last; i++) {
             WordSwap swap = swaps.get(i);
-            batch.compareAndSwap(bell | i, answers, (long) i * Long.BYTES, swap.address(), swap.remoteKey(), swap.expected(),
-                    swap.desired());
+            batch.compareAndSwap(bell | i, answers, (long) i * Long.BYTES, swap.row().address(swap.word()), swap.row().remoteKey(),
+                    swap.expected(), swap.desired());
             if (i < last) {
                 batch.unsignalled();
             }
@@ -153,7 +156,6 @@ public final class LoopBack implements AutoCloseable {
     }
 
     private int awaitLast(long bell, int last) {
-        WorkCompletion completion = new WorkCompletion();
         int done = last + 1;
         wait.restart();
         while (wait.next(completion)) {

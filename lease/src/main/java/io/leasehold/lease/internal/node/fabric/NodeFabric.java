@@ -19,6 +19,9 @@ import java.lang.System.Logger.Level;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -29,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 /// |---|---|---|
 /// | data: one, or one for each session | the sessions' data queue pairs | what opens memory and lease words: see [Backing] |
 /// | control | the sessions' control queue pairs | message buffers, without remote rights |
-/// | loop-back | the node's own two | the rows of lease words, for the node's swaps |
+/// | loop-back: on a card one for each server thread | the node's own two | the rows of lease words, for the node's swaps |
 public final class NodeFabric implements AutoCloseable {
     /// Control connections beyond one for each session: of clients about to introduce themselves, and of sessions that come back.
     private static final int CONNECTIONS_SPARE = 64;
@@ -46,10 +49,9 @@ public final class NodeFabric implements AutoCloseable {
     private final Listener listener;
     private final ProtectionDomain controlDomain;
     private final LoopBack loopBack;
-    private final CompletionQueue chainCompletions;
-    private final CompletionQueue controlCompletions;
     private final MemorySegment memory;
-    private final Backing backing;
+    private final LeaseBacking backing;
+    private final List<FabricPart> parts = new ArrayList<>();
     private final int connectionsMax;
     private final int delegatesMax;
     private @Nullable Atomics atomics;
@@ -59,7 +61,8 @@ public final class NodeFabric implements AutoCloseable {
     ///
     /// @param roundMax the most leases that one round begins or ends
     /// @param connectionCompletionsMax the most completions that one control connection has outstanding
-    public record Limits(int roundMax, int connectionCompletionsMax) {
+    /// @param threads the number of server threads
+    public record Limits(int roundMax, int connectionCompletionsMax, int threads) {
     }
 
     private NodeFabric(RdmaDevice device, NodeOptions options, Limits limits, ConnectionHandler handler, ArrayDeque<AutoCloseable> opened) {
@@ -71,16 +74,13 @@ public final class NodeFabric implements AutoCloseable {
         controlDomain = open(device.allocateProtectionDomain());
         loopBack = open(new LoopBack(device));
         int completionsMax = attributes.maxCompletionEntries();
-        // Every request of a chain that fails completes; chains that were given up may still do so while the next ones run.
-        int chainEntries = 2 * 2 * limits.roundMax() + 16 * DataPath.STEPS_MAX;
-        chainCompletions = open(device.createCompletionQueue(Math.min(chainEntries, completionsMax)));
         connectionsMax = Math.min(options.maxSessions() + CONNECTIONS_SPARE, completionsMax / limits.connectionCompletionsMax());
         delegatesMax = Math.min(Math.min(DELEGATES_MAX, options.maxSessions()),
                 completionsMax / limits.connectionCompletionsMax() - connectionsMax);
-        controlCompletions = open(device.createCompletionQueue((connectionsMax + delegatesMax) * limits.connectionCompletionsMax()));
         Arena arena = Arena.ofShared();
         memory = arena.allocate(options.memoryBytes(), PAGE_BYTES);
-        backing = openBacking(options, arena);
+        backing = choose(options);
+        openParts(options, limits, arena);
     }
 
     /// Opens what a node of `options` needs, and listens; `handler` may be called at once.
@@ -101,7 +101,7 @@ public final class NodeFabric implements AutoCloseable {
 
     /// The longest range that a lease can cover.
     public long leaseBytesMax() {
-        return backing.kind() == LeaseBacking.WINDOW ? device.attributes().maxWindowBytes() : Long.MAX_VALUE;
+        return backing == LeaseBacking.WINDOW ? device.attributes().maxWindowBytes() : Long.MAX_VALUE;
     }
 
     private <T extends AutoCloseable> T open(T resource) {
@@ -109,22 +109,34 @@ public final class NodeFabric implements AutoCloseable {
         return resource;
     }
 
-    private Backing openBacking(NodeOptions options, Arena arena) {
-        Backing made;
-        try {
-            made = choose(options) == LeaseBacking.WINDOW
-                    ? new WindowBacking(device, options, memory, new ChainRunner(chainCompletions))
-                    : new RegionBacking(device, memory);
-        } catch (RuntimeException e) {
-            arena.close();
-            throw e;
-        }
+    private void openParts(NodeOptions options, Limits limits, Arena arena) {
+        List<Runnable> registered = new ArrayList<>();
         // As one: memory that could not be deregistered may be read and written still, and must not go.
         opened.push(() -> {
-            made.close();
+            registered.forEach(Runnable::run);
             arena.close();
         });
-        return made;
+        WindowMemory windows = backing == LeaseBacking.WINDOW ? new WindowMemory(device, options, memory, limits.threads()) : null;
+        if (windows != null) {
+            registered.add(windows::close);
+        }
+        // Every request of a chain that fails completes; chains that were given up may still do so while the next ones run.
+        int chainEntries = Math.min(2 * 2 * limits.roundMax() + 16 * DataPath.STEPS_MAX, device.attributes().maxCompletionEntries());
+        for (int thread = 0; thread < limits.threads(); thread++) {
+            CompletionQueue chains = open(device.createCompletionQueue(chainEntries));
+            CompletionQueue control =
+                    open(device.createCompletionQueue((connectionsMax + delegatesMax) * limits.connectionCompletionsMax()));
+            Backing own;
+            if (windows == null) {
+                RegionBacking regions = new RegionBacking(device, memory);
+                registered.add(regions::close);
+                own = regions;
+            } else {
+                own = new WindowBacking(windows, thread, new ChainRunner(chains));
+            }
+            LoopBack loop = thread == 0 || isSoftware() ? loopBack : open(new LoopBack(device));
+            parts.add(new FabricPart(thread, control, chains, own, isSoftware() ? new Swapper.OfProcessor() : loop, loop.domain()));
+        }
     }
 
     /// What leases rest on; says so, for a device that lacks something costs its users something.
@@ -162,10 +174,10 @@ public final class NodeFabric implements AutoCloseable {
         return device instanceof SoftwareDevice;
     }
 
-    /// Accepts a control or data queue pair. Their completions only wake the control thread, so many can share a thread of the device.
-    public void accept(ConnectionRequest request, QueuePair queuePair, byte[] privateData) {
+    /// Accepts a control or data queue pair. One thread of a software device serves all those of a part.
+    public void accept(ConnectionRequest request, FabricPart part, QueuePair queuePair, byte[] privateData) {
         if (device instanceof SoftwareDevice software) {
-            software.shareThread(queuePair);
+            software.shareThread(queuePair, part.thread());
         }
         request.accept(queuePair, privateData);
     }
@@ -182,8 +194,9 @@ public final class NodeFabric implements AutoCloseable {
         return controlDomain;
     }
 
-    public CompletionQueue controlCompletions() {
-        return controlCompletions;
+    /// One for each server thread.
+    public List<FabricPart> parts() {
+        return Collections.unmodifiableList(parts);
     }
 
     /// All memory.
@@ -191,8 +204,8 @@ public final class NodeFabric implements AutoCloseable {
         return memory;
     }
 
-    /// What opens it to sessions.
-    public Backing backing() {
+    /// What leases rest on.
+    public LeaseBacking backing() {
         return backing;
     }
 
@@ -207,18 +220,18 @@ public final class NodeFabric implements AutoCloseable {
     }
 
     /// A row of lease words for a session.
-    public WordRow newRow(int words) {
+    public WordRow newRow(FabricPart part, int words) {
         long bytes = (long) words * Long.BYTES;
         // Most sessions use a few of their words. Sparse memory takes long to set up, which only many sessions repay.
         if (++rows > DENSE_ROWS_MAX && device instanceof SoftwareDevice software) {
-            return new WordRow(arena -> software.allocateSparse(bytes, arena), loopBack.domain());
+            return new WordRow(arena -> software.allocateSparse(bytes, arena), part.loopDomain());
         }
-        return new WordRow(arena -> arena.allocate(bytes, Long.BYTES), loopBack.domain());
+        return new WordRow(arena -> arena.allocate(bytes, Long.BYTES), part.loopDomain());
     }
 
     /// A data queue pair, in the domain of its session.
-    public DataPath newDataPath(UUID session, int index, DataDomain domain) {
-        QueuePairOptions options = QueuePairOptions.of(chainCompletions, chainCompletions)
+    public DataPath newDataPath(FabricPart part, UUID session, int index, DataDomain domain) {
+        QueuePairOptions options = QueuePairOptions.of(part.chainCompletions(), part.chainCompletions())
                 .withDepth(DataPath.STEPS_MAX, 1).withMaxInlineBytes(0)
                 .withMaxReadAtomic(device.attributes().maxReadAtomic());
         QueuePair queuePair = domain.make(in -> in.createQueuePair(options));

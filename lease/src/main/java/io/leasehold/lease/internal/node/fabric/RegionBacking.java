@@ -1,7 +1,6 @@
 package io.leasehold.lease.internal.node.fabric;
 
 import io.leasehold.lease.AccessRight;
-import io.leasehold.lease.LeaseBacking;
 import io.leasehold.lease.internal.protocol.AccessBits;
 import io.leasehold.lease.internal.protocol.ControlCodec;
 import io.leasehold.lease.internal.protocol.ControlMessage.Failed;
@@ -27,8 +26,8 @@ import org.jspecify.annotations.Nullable;
 /// session, and its regions, are in a protection domain of the session's own, so its keys open nothing to another.
 ///
 /// For devices that have no memory windows of type 2B, or that do not enforce their bounds. The bounds of a region are enforced
-/// wherever there is RDMA at all; what it costs is system calls on the control thread.
-final class RegionBacking implements Backing {
+/// wherever there is RDMA at all; what it costs is system calls on the server thread.
+final class RegionBacking implements Backing, AutoCloseable {
     /// A session's key is not used again for it before so many others of its keys have died. Windows choose their keys; those of
     /// regions the device chooses, and may give the last one again.
     static final int SPENT_KEYS_MAX = 16;
@@ -71,18 +70,13 @@ final class RegionBacking implements Backing {
     /// A region, and how it is made.
     final class Registration implements Opening {
         private final Ground ground;
-        private final MemorySegment range;
-        private final Set<AccessFlag> access;
         // Those that could not be deregistered yet, and the good one as the last.
         private final List<MemoryRegion> regions = new ArrayList<>(1);
         private boolean open;
         private @Nullable Failed refusal;
 
-        private Registration(Ground ground, MemorySegment range, int access) {
+        private Registration(Ground ground) {
             this.ground = ground;
-            this.range = range;
-            // What a peer may write the device must, too; of itself it gives the peer nothing.
-            this.access = AccessFlag.of(access | AccessFlag.LOCAL_WRITE.bit());
             openings.add(this);
         }
 
@@ -91,10 +85,10 @@ final class RegionBacking implements Backing {
             return regions.getLast().remoteKey();
         }
 
-        @Override
-        public void open() {
+        private void open(MemorySegment range, int access) {
             try {
-                register();
+                // What a peer may write the device must, too; of itself it gives the peer nothing.
+                register(range, AccessFlag.of(access | AccessFlag.LOCAL_WRITE.bit()));
                 open = true;
                 deregister(regions.subList(0, regions.size() - 1));
             } catch (RdmaException e) {
@@ -107,7 +101,7 @@ final class RegionBacking implements Backing {
         }
 
         /// A region with a spent key is kept until there is a better one, so that the device must give another key.
-        private void register() {
+        private void register(MemorySegment range, Set<AccessFlag> access) {
             do {
                 if (regions.size() > SPENT_KEYS_MAX + ground.revoked.size()) {
                     throw new RdmaException(RdmaError.INVALID_STATE, "the device gives the keys of regions that are gone to "
@@ -127,14 +121,12 @@ final class RegionBacking implements Backing {
             return refusal;
         }
 
-        @Override
-        public void close() {
+        private void close() {
             deregister(regions);
             open &= !regions.isEmpty();
         }
 
-        @Override
-        public boolean release() {
+        private boolean release() {
             close();
             if (!regions.isEmpty()) {
                 return false;
@@ -157,11 +149,6 @@ final class RegionBacking implements Backing {
                 return true;
             });
         }
-    }
-
-    @Override
-    public LeaseBacking kind() {
-        return LeaseBacking.REGION;
     }
 
     @Override
@@ -190,13 +177,28 @@ final class RegionBacking implements Backing {
     }
 
     @Override
-    public Opening take(Grantee session, LeaseTerms terms) {
-        return new Registration(ground(session), memory.asSlice(terms.offset(), terms.lengthBytes()), terms.access());
+    public Opening take(Grantee session) {
+        return new Registration(ground(session));
     }
 
     @Override
-    public Opening takeRow(Grantee session) {
-        return new Registration(ground(session), session.row().memory(), AccessFlag.REMOTE_ATOMIC.bit());
+    public void open(Grantee session, Opening opening, long offset, long lengthBytes, int access) {
+        ((Registration) opening).open(memory.asSlice(offset, lengthBytes), access);
+    }
+
+    @Override
+    public void openRow(Grantee session, Opening opening) {
+        ((Registration) opening).open(session.row().memory(), AccessFlag.REMOTE_ATOMIC.bit());
+    }
+
+    @Override
+    public void close(Grantee session, Opening opening) {
+        ((Registration) opening).close();
+    }
+
+    @Override
+    public boolean release(Opening opening) {
+        return ((Registration) opening).release();
     }
 
     @Override
@@ -213,9 +215,9 @@ final class RegionBacking implements Backing {
     public int unprotectedKey(Grantee session) throws RefusedException {
         Ground ground = ground(session);
         if (ground.allMemory == null) {
-            Registration all = new Registration(ground, memory, AccessBits.mask(Set.of(AccessRight.values())));
+            Registration all = new Registration(ground);
             ground.allMemory = all;
-            all.open();
+            all.open(memory, AccessBits.mask(Set.of(AccessRight.values())));
         }
         Registration opened = ground.allMemory;
         Failed refusal = opened.refusal();
@@ -228,9 +230,12 @@ final class RegionBacking implements Backing {
         return opened.key();
     }
 
+    /// Gives back what is left.
+    ///
+    /// @throws RdmaException if the device may still touch the node's memory
     @Override
     public void close() {
-        List.copyOf(openings).forEach(Opening::release);
+        List.copyOf(openings).forEach(Registration::release);
         if (!openings.isEmpty()) {
             throw new RdmaException(RdmaError.BUSY, openings.size() + " memory regions of leases could not be deregistered; the "
                     + "node's memory is not freed");

@@ -9,7 +9,7 @@ import java.util.function.LongSupplier;
 ///
 /// An rkey comes back after 256 binds of its window, or sooner for regions. If the same session got it again for memory at the same
 /// address, the old lease would open that memory. So the session gets none of these keys before the old lease's deadline, at which it
-/// stops by itself. Only the control thread uses this.
+/// stops by itself. Not thread-safe.
 public final class RevokedKeys {
     /// A session that collects more before they expire loses the oldest, which can harm only what it may lease anyway.
     private static final int KEYS_MAX = 1 << 16;

@@ -1,130 +1,75 @@
 package io.leasehold.lease.internal.node.fabric;
 
-import io.leasehold.lease.LeaseBacking;
-import io.leasehold.lease.NodeOptions;
-import io.leasehold.lease.internal.node.fabric.DataPath.Step;
-import io.leasehold.lease.internal.protocol.ControlMessage.Failed;
+import io.leasehold.lease.internal.node.fabric.WindowPool.Window;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
 import io.leasehold.lease.internal.protocol.RefusedException;
 import io.leasehold.rdma.AccessFlag;
 import io.leasehold.rdma.MemoryRegion;
-import io.leasehold.rdma.ProtectionDomain;
-import io.leasehold.rdma.RdmaDevice;
 import io.leasehold.rdma.RdmaException;
-import java.lang.foreign.MemorySegment;
-import java.util.EnumSet;
 import java.util.HashMap;
-import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
-import org.jspecify.annotations.Nullable;
 
 /// Opens memory by memory windows of type 2B, which answer on the queue pair that they are bound on and on no other. All data queue
-/// pairs share one protection domain, in which all memory is registered once, without remote rights.
+/// pairs share the protection domain of the [WindowMemory].
 ///
 /// What is opened and closed for one session between two calls of [#run] is one chain behind one doorbell.
 final class WindowBacking implements Backing {
-    private final DataDomain domain;
-    private final MemoryRegion data;
-    private final @Nullable MemoryRegion unprotected;
-    private final WindowPool windows;
+    private final WindowMemory memory;
+    private final long dataAddress;
+    private final int thread;
     private final ChainRunner chains;
     // The rows of lease words, as windows are bound to them.
     private final Map<Grantee, MemoryRegion> rows = new HashMap<>();
-    private final Set<DataPath> paths = new LinkedHashSet<>();
+    private int inUse;
 
-    /// @param memory all memory
-    WindowBacking(RdmaDevice device, NodeOptions options, MemorySegment memory, ChainRunner chains) {
+    WindowBacking(WindowMemory memory, int thread, ChainRunner chains) {
+        this.memory = memory;
+        dataAddress = memory.data.address();
+        this.thread = thread;
         this.chains = chains;
-        ProtectionDomain bare = device.allocateProtectionDomain();
-        domain = new DataDomain(bare);
-        try {
-            data = register(memory, AccessFlag.LOCAL_WRITE, AccessFlag.MW_BIND);
-            try {
-                unprotected = options.unprotected() ? register(memory, AccessFlag.LOCAL_WRITE, AccessFlag.REMOTE_READ,
-                        AccessFlag.REMOTE_WRITE, AccessFlag.REMOTE_ATOMIC) : null;
-            } catch (RuntimeException e) {
-                deregister(data);
-                throw e;
-            }
-        } catch (RuntimeException e) {
-            domain.leave();
-            throw e;
-        }
-        windows = new WindowPool(bare, options.maxLeases() + options.maxSessions());
     }
 
-    private MemoryRegion register(MemorySegment memory, AccessFlag first, AccessFlag... rest) {
-        return domain.make(in -> in.register(memory, EnumSet.of(first, rest)));
+    @Override
+    public Opening take(Grantee session) throws RefusedException {
+        Window window = memory.windows.take(thread, session.revokedKeys());
+        if (window == null) {
+            throw new RefusedException(Reason.OUT_OF_WINDOWS,
+                    "the node's device has no window left; raise maxWindows of its DeviceOptions");
+        }
+        inUse++;
+        return window;
     }
 
-    private void deregister(MemoryRegion region) {
-        region.close();
-        domain.gone();
+    @Override
+    public void open(Grantee session, Opening opening, long offset, long lengthBytes, int access) {
+        path(session).bind((Window) opening, memory.data, dataAddress + offset, lengthBytes, access);
     }
 
-    /// A window and what it is for.
-    final class Binding implements Opening {
-        private final Grantee session;
-        private final WindowPool.Window window;
-        private final MemoryRegion region;
-        private final long address;
-        private final long lengthBytes;
-        private final int access;
-        private @Nullable Step bind;
-        private @Nullable Step invalidation;
+    @Override
+    public void openRow(Grantee session, Opening opening) {
+        MemoryRegion row = Objects.requireNonNull(rows.get(session));
+        path(session).bind((Window) opening, row, row.address(), row.lengthBytes(), AccessFlag.REMOTE_ATOMIC.bit());
+    }
 
-        private Binding(Grantee session, WindowPool.Window window, MemoryRegion region, long address, long lengthBytes,
-                int access) {
-            this.session = session;
-            this.window = window;
-            this.region = region;
-            this.address = address;
-            this.lengthBytes = lengthBytes;
-            this.access = access;
+    @Override
+    public void close(Grantee session, Opening opening) {
+        if (opening.isOpen() && session.isActive()) {
+            path(session).invalidate((Window) opening);
         }
+    }
 
-        @Override
-        public int key() {
-            return window.key();
+    /// A window that was not invalidated is freed, which kills its key as well.
+    @Override
+    public boolean release(Opening opening) {
+        Window window = (Window) opening;
+        if (!window.mayBeBound()) {
+            memory.windows.giveBack(thread, window);
+        } else if (!memory.windows.discard(window)) {
+            return false;
         }
-
-        @Override
-        public void open() {
-            bind = path(session).bind(window, region, address, lengthBytes, access);
-        }
-
-        @Override
-        public boolean isOpen() {
-            return bind != null && bind.hasSucceeded() && !isInvalidated();
-        }
-
-        private boolean isInvalidated() {
-            return invalidation != null && invalidation.hasSucceeded();
-        }
-
-        @Override
-        public @Nullable Failed refusal() {
-            return null;
-        }
-
-        @Override
-        public void close() {
-            if (isOpen() && session.isActive()) {
-                invalidation = path(session).invalidate(window);
-            }
-        }
-
-        /// A window that was not invalidated is freed, which kills its key as well.
-        @Override
-        public boolean release() {
-            if (bind == null || isInvalidated()) {
-                windows.giveBack(window);
-                return true;
-            }
-            return windows.discard(window);
-        }
+        inUse--;
+        return true;
     }
 
     private DataPath path(Grantee session) {
@@ -132,24 +77,20 @@ final class WindowBacking implements Backing {
         if (!path.hasRoom()) {
             run();
         }
-        paths.add(path);
+        if (!path.hasSteps()) {
+            chains.begin(path);
+        }
         return path;
     }
 
     @Override
     public void run() {
-        chains.run(paths);
-        paths.clear();
-    }
-
-    @Override
-    public LeaseBacking kind() {
-        return LeaseBacking.WINDOW;
+        chains.run();
     }
 
     @Override
     public void enter(Grantee session) {
-        rows.put(session, register(session.row().memory(), AccessFlag.LOCAL_WRITE, AccessFlag.MW_BIND));
+        rows.put(session, memory.register(session.row().memory(), AccessFlag.LOCAL_WRITE, AccessFlag.MW_BIND));
     }
 
     @Override
@@ -157,7 +98,7 @@ final class WindowBacking implements Backing {
         MemoryRegion row = rows.get(session);
         if (row != null) {
             try {
-                deregister(row);
+                memory.deregister(row);
             } catch (RdmaException e) {
                 return false;
             }
@@ -168,46 +109,16 @@ final class WindowBacking implements Backing {
 
     @Override
     public DataDomain domain(Grantee session) {
-        return domain;
-    }
-
-    @Override
-    public Opening take(Grantee session, LeaseTerms terms) throws RefusedException {
-        return new Binding(session, takeWindow(session), data, data.address() + terms.offset(), terms.lengthBytes(), terms.access());
-    }
-
-    @Override
-    public Opening takeRow(Grantee session) throws RefusedException {
-        MemoryRegion row = Objects.requireNonNull(rows.get(session));
-        return new Binding(session, takeWindow(session), row, row.address(), row.lengthBytes(), AccessFlag.REMOTE_ATOMIC.bit());
-    }
-
-    private WindowPool.Window takeWindow(Grantee session) throws RefusedException {
-        WindowPool.Window window = windows.take(session.revokedKeys());
-        if (window == null) {
-            throw new RefusedException(Reason.OUT_OF_WINDOWS,
-                    "the node's device has no window left; raise maxWindows of its DeviceOptions");
-        }
-        return window;
+        return memory.domain;
     }
 
     @Override
     public int inUse() {
-        return windows.inUse();
+        return inUse;
     }
 
     @Override
     public int unprotectedKey(Grantee session) {
-        return Objects.requireNonNull(unprotected, "the options allow it").remoteKey();
-    }
-
-    @Override
-    public void close() {
-        windows.close();
-        if (unprotected != null) {
-            deregister(unprotected);
-        }
-        deregister(data);
-        domain.leave();
+        return Objects.requireNonNull(memory.unprotected, "the options allow it").remoteKey();
     }
 }

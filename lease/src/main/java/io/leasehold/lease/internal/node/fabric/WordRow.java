@@ -83,9 +83,13 @@ public final class WordRow implements AutoCloseable {
         inUse--;
     }
 
-    /// A swap of `word`.
-    public WordSwap swap(int word) {
-        return new WordSwap(loopRegion.address() + (long) word * Long.BYTES, loopRegion.remoteKey());
+    /// The address of `word` for the node's own queue pair.
+    long address(int word) {
+        return loopRegion.address() + (long) word * Long.BYTES;
+    }
+
+    int remoteKey() {
+        return loopRegion.remoteKey();
     }
 
     /// Gives the row up; it is open to nobody.

@@ -1,24 +1,28 @@
 package io.leasehold.lease.internal.node.fabric;
 
-/// One compare-and-swap of a lease word, which [LoopBack] carries out.
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/// One compare-and-swap of a lease word at a time, which a [Swapper] carries out.
 public final class WordSwap {
-    private final long address;
-    private final int remoteKey;
+    private @Nullable WordRow row;
+    private int word;
     private long expected;
     private long desired;
     private long observed;
 
-    WordSwap(long address, int remoteKey) {
-        this.address = address;
-        this.remoteKey = remoteKey;
+    /// Chooses the word, or none.
+    public void select(@Nullable WordRow newRow, int newWord) {
+        row = newRow;
+        word = newWord;
     }
 
-    long address() {
-        return address;
+    WordRow row() {
+        return Objects.requireNonNull(row);
     }
 
-    int remoteKey() {
-        return remoteKey;
+    int word() {
+        return word;
     }
 
     public void aim(long newExpected, long newDesired) {

@@ -3,9 +3,6 @@ package io.leasehold.lease.internal.node.grant;
 import static io.leasehold.lease.internal.protocol.ControlCodec.MESSAGE_BYTES;
 import static io.leasehold.lease.internal.protocol.ControlCodec.RECEIVES;
 
-import io.leasehold.lease.internal.protocol.ControlCodec;
-import io.leasehold.lease.internal.protocol.ControlCodec.Frame;
-import io.leasehold.lease.internal.protocol.MalformedMessageException;
 import io.leasehold.rdma.AccessFlag;
 import io.leasehold.rdma.MemoryRegion;
 import io.leasehold.rdma.PostStatus;
@@ -14,6 +11,7 @@ import io.leasehold.rdma.QueuePair;
 import io.leasehold.rdma.SendBatch;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
 import java.util.EnumSet;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -23,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 /// Most clients make a few requests at a time and get short replies, so the buffers begin at a fifth of their full size. They grow once.
 ///
 /// ```
-///  first = FIRST_RECEIVES messages | room to encode a reply | SENDS short replies
+///  first = FIRST_RECEIVES messages | SENDS short replies
 ///  rest  = the other receives      | SENDS messages
 /// ```
 final class ControlBuffers {
@@ -31,14 +29,17 @@ final class ControlBuffers {
     /// Heartbeats need longer to fill these than a request may take.
     static final int FIRST_RECEIVES = 16;
     private static final int SHORT_BYTES = 256;
-    private static final long ENCODING_AT = (long) FIRST_RECEIVES * MESSAGE_BYTES;
-    private static final long SHORT_SENDS_AT = ENCODING_AT + MESSAGE_BYTES;
+    private static final long SHORT_SENDS_AT = (long) FIRST_RECEIVES * MESSAGE_BYTES;
     private static final long SENDS_AT = (long) (RECEIVES - FIRST_RECEIVES) * MESSAGE_BYTES;
 
     private final ProtectionDomain domain;
     private final Arena arena = Arena.ofShared();
     private final MemoryRegion first;
     private @Nullable MemoryRegion rest;
+    // Where the last reply lies.
+    private boolean isLastShort;
+    private long lastOffset;
+    private int lastLength;
 
     ControlBuffers(ProtectionDomain domain) {
         this.domain = domain;
@@ -71,8 +72,8 @@ final class ControlBuffers {
         return queuePair.postReceive(id, regionOf(slot), offsetOf(slot), MESSAGE_BYTES);
     }
 
-    Frame decode(int slot, int lengthBytes) throws MalformedMessageException {
-        return ControlCodec.decode(regionOf(slot).memory().asSlice(offsetOf(slot), lengthBytes));
+    void copyReceived(int slot, int lengthBytes, byte[] into) {
+        MemorySegment.copy(regionOf(slot).memory(), ValueLayout.JAVA_BYTE, offsetOf(slot), into, 0, lengthBytes);
     }
 
     private MemoryRegion regionOf(int slot) {
@@ -83,24 +84,18 @@ final class ControlBuffers {
         return (long) (slot < FIRST_RECEIVES ? slot : slot - FIRST_RECEIVES) * MESSAGE_BYTES;
     }
 
-    /// Encodes `reply` into the send buffer `index`, and adds it to `batch`.
-    void send(SendBatch batch, long id, int index, Frame reply) {
-        if (rest == null) {
-            int length = encode(reply, first, ENCODING_AT);
-            if (length <= SHORT_BYTES) {
-                long offset = SHORT_SENDS_AT + (long) index * SHORT_BYTES;
-                MemorySegment.copy(first.memory(), ENCODING_AT, first.memory(), offset, length);
-                batch.send(id, first, offset, length);
-                return;
-            }
-        }
-        MemoryRegion region = grow();
-        long offset = SENDS_AT + (long) index * MESSAGE_BYTES;
-        batch.send(id, region, offset, encode(reply, region, offset));
+    /// Copies a reply into the send buffer `index`, and adds it to `batch`.
+    void send(SendBatch batch, long id, int index, byte[] reply, int length) {
+        isLastShort = length <= SHORT_BYTES;
+        lastOffset = isLastShort ? SHORT_SENDS_AT + (long) index * SHORT_BYTES : SENDS_AT + (long) index * MESSAGE_BYTES;
+        lastLength = length;
+        MemoryRegion region = isLastShort ? first : grow();
+        MemorySegment.copy(reply, 0, region.memory(), ValueLayout.JAVA_BYTE, lastOffset, length);
+        batch.send(id, region, lastOffset, length);
     }
 
-    private static int encode(Frame frame, MemoryRegion region, long offset) {
-        return ControlCodec.encode(frame.requestId(), frame.message(), region.memory().asSlice(offset, MESSAGE_BYTES));
+    byte[] lastReply() {
+        return (isLastShort ? first : grow()).memory().asSlice(lastOffset, lastLength).toArray(ValueLayout.JAVA_BYTE);
     }
 
     /// Frees them. The queue pair must be closed.

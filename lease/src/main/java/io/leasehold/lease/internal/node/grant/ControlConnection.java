@@ -3,9 +3,8 @@ package io.leasehold.lease.internal.node.grant;
 import static io.leasehold.lease.internal.node.grant.ControlBuffers.SENDS;
 
 import io.leasehold.lease.internal.protocol.ControlCodec;
-import io.leasehold.lease.internal.protocol.ControlCodec.Frame;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reply;
-import io.leasehold.lease.internal.protocol.MalformedMessageException;
+import io.leasehold.lease.internal.protocol.ReplyEncoder;
 import io.leasehold.rdma.CompletionQueue;
 import io.leasehold.rdma.PostStatus;
 import io.leasehold.rdma.ProtectionDomain;
@@ -16,6 +15,7 @@ import io.leasehold.rdma.RdmaException;
 import io.leasehold.rdma.SendBatch;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.Arrays;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.BooleanSupplier;
@@ -26,9 +26,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Sending never waits: answers go to free buffers, what finds none waits in a bounded queue, and whatever goes wrong only makes
 /// the connection [#isFailed]. A client that posts no receives fails its own connection when the device's patience with it is
-/// over. Made on any thread; from then on for the control thread alone.
+/// over. Made on any thread; from then on the lock of its server thread guards it.
 ///
-/// An answer that is out wakes the control thread for nothing. So only one in [#STRIDE] completes, which tells that those before it are out
+/// An answer that is out wakes the server thread for nothing. So only one in [#STRIDE] completes, which tells that those before it are out
 /// as well, and the last one of a connection that is to go.
 public final class ControlConnection implements AutoCloseable {
     /// Completions that its queue pair can have at one time.
@@ -47,6 +47,7 @@ public final class ControlConnection implements AutoCloseable {
     private final BooleanSupplier admission;
     private final Consumer<ControlConnection> onTouched;
     private final ControlBuffers buffers;
+    private final ReplyEncoder encoder;
     private final QueuePair queuePair;
     private final SendBatch batch;
     // How many answers were sent, and how many of them are out for sure. Answer n is in buffer n mod SENDS.
@@ -54,19 +55,22 @@ public final class ControlConnection implements AutoCloseable {
     private long out;
     private int receives;
     private int receivedSinceFlush;
-    private @Nullable Frame last;
-    private final ArrayDeque<Frame> waiting = new ArrayDeque<>();
+    private final ArrayDeque<byte[]> waiting = new ArrayDeque<>();
     private @Nullable NodeSession session;
     private boolean failed;
     private boolean leaving;
     private boolean touched;
+    /// How many of its requests wait for the control thread.
+    public int kept;
 
     /// @param serial a number that no other connection of the node has
     /// @param claimed the session that the client has named
-    /// @param onTouched told, on the control thread, when there is something to flush or it has failed
+    /// @param onTouched told when there is something to flush or it has failed
     /// @param startsSmall whether the buffers grow on demand; the first burst of requests may then have to wait for receives
     public ControlConnection(long serial, UUID claimed, Optional<String> principal, BooleanSupplier admission,
-            Consumer<ControlConnection> onTouched, ProtectionDomain domain, CompletionQueue completions, boolean startsSmall) {
+            Consumer<ControlConnection> onTouched, ProtectionDomain domain, CompletionQueue completions, ReplyEncoder encoder,
+            boolean startsSmall) {
+        this.encoder = encoder;
         this.principal = principal;
         this.admission = admission;
         this.serial = serial;
@@ -163,9 +167,10 @@ public final class ControlConnection implements AutoCloseable {
     public void leave() {
         leaving = true;
         touch();
-        if (last != null && out < sent && waiting.isEmpty() && batch.size() == 0) {
+        if (!failed && out < sent && waiting.isEmpty() && batch.size() == 0) {
             // Nothing more need complete; clients pass over an answer that they have.
-            send(last.requestId(), (Reply) last.message());
+            byte[] last = buffers.lastReply();
+            send(last, last.length);
         }
     }
 
@@ -177,18 +182,26 @@ public final class ControlConnection implements AutoCloseable {
         return waiting.isEmpty() && out == sent;
     }
 
-    /// Reads the message that a receive of `lengthBytes` with work-request id `id` has brought, and posts the receive again.
-    public Frame receive(long id, int lengthBytes) throws MalformedMessageException {
+    /// Copies the message that a receive of `lengthBytes` with work-request id `id` has brought, and posts the receive again.
+    public void receive(long id, int lengthBytes, byte[] into) {
         int slot = (int) id & SLOT_MASK;
-        try {
-            return buffers.decode(slot, lengthBytes);
-        } finally {
-            if (repost(slot) != PostStatus.POSTED) {
-                fail();
-            } else if (++receivedSinceFlush == ControlBuffers.FIRST_RECEIVES / 2) {
-                grow();
-            }
+        buffers.copyReceived(slot, lengthBytes, into);
+        if (repost(slot) != PostStatus.POSTED) {
+            fail();
+        } else if (++receivedSinceFlush == ControlBuffers.FIRST_RECEIVES / 2) {
+            grow();
         }
+    }
+
+    /// Notes a request of `asker`, and returns whether it is to be carried out. One that was sent again gets its first answer.
+    public boolean isNew(NodeSession asker, long requestId) {
+        SessionReplies.Seen seen = asker.replies.see(requestId);
+        if (seen == SessionReplies.Seen.ANSWERED) {
+            asker.replies.sendAgain(requestId, this);
+        } else if (seen == SessionReplies.Seen.TOO_MANY) {
+            fail();
+        }
+        return seen == SessionReplies.Seen.NEW;
     }
 
     private void grow() {
@@ -206,12 +219,16 @@ public final class ControlConnection implements AutoCloseable {
 
     /// Sends an answer with the next [#flush].
     public void send(long requestId, Reply reply) {
+        encoder.any(requestId, reply);
+        send(encoder.bytes(), encoder.length());
+    }
+
+    void send(byte[] reply, int length) {
         if (failed) {
             return;
         }
-        last = new Frame(requestId, reply);
         if (sent - out == SENDS) {
-            waiting.add(last);
+            waiting.add(Arrays.copyOf(reply, length));
             if (waiting.size() > WAITING_MAX) {
                 // A client that asks, and does not take the answers.
                 fail();
@@ -224,7 +241,7 @@ public final class ControlConnection implements AutoCloseable {
         }
         int index = (int) (sent++ % SENDS);
         try {
-            buffers.send(batch, serial << SLOT_BITS | (ControlCodec.RECEIVES + index), index, last);
+            buffers.send(batch, serial << SLOT_BITS | (ControlCodec.RECEIVES + index), index, reply, length);
         } catch (RdmaException | OutOfMemoryError _) {
             fail();
         }
@@ -255,8 +272,8 @@ public final class ControlConnection implements AutoCloseable {
             touch();
         }
         while (sent - out < SENDS && !waiting.isEmpty()) {
-            Frame next = waiting.removeFirst();
-            send(next.requestId(), (Reply) next.message());
+            byte[] next = waiting.removeFirst();
+            send(next, next.length);
         }
     }
 

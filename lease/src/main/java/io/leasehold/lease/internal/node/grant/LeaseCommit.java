@@ -2,10 +2,11 @@ package io.leasehold.lease.internal.node.grant;
 
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.internal.node.fabric.Backing;
+import io.leasehold.lease.internal.node.fabric.FabricPart;
 import io.leasehold.lease.internal.node.fabric.Leftovers;
-import io.leasehold.lease.internal.node.fabric.LoopBack;
-import io.leasehold.lease.internal.node.fabric.NodeFabric;
 import io.leasehold.lease.internal.node.fabric.Opening;
+import io.leasehold.lease.internal.node.fabric.Swapper;
+import io.leasehold.lease.internal.node.fabric.WordSwap;
 import io.leasehold.lease.internal.protocol.ControlMessage.Failed;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
 import io.leasehold.lease.internal.protocol.RefusedException;
@@ -13,9 +14,7 @@ import io.leasehold.lease.internal.protocol.WordBits;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.function.Consumer;
 import java.util.function.LongSupplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Ends and begins leases, all that are queued in a [LeaseRegister] together. A round has four steps, each for all leases of the
@@ -33,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 /// pair that was. Departure from Patronus (FAST '23), which frees first, posts the invalidation later and never looks at its
 /// completion. If a device does not take a key back, the lease keeps its range until it does.
 ///
-/// For the control thread.
+/// It allocates nothing unless a request is refused.
 public final class LeaseCommit {
     /// How often a word is tried that changes under the node's hands. An extension on its way changes it once or twice; only a
     /// client that scribbles, or extends without a pause, keeps on.
@@ -45,156 +44,186 @@ public final class LeaseCommit {
     private final NodeOptions options;
     private final LongSupplier clock;
     private final LeaseRegister table;
+    private final LeaseDemands demands;
+    private final NodeActivity activity;
     private final Backing backing;
-    private final LoopBack loopBack;
+    private final Swapper swapper;
     private final Leftovers leftovers;
-    private final Consumer<NodeLease> leaseEnded;
+    /// Those of this round come first: ends, then leases that only expire, then begins.
+    private final List<Move> moves = new ArrayList<>();
+    private int size;
+    private final List<WordSwap> swaps = new ArrayList<>();
+
+    private enum Kind { END, EXPIRE, BEGIN }
 
     /// A lease on its way through a round.
     private static final class Move {
-        private final NodeLease lease;
-        private final @Nullable PendingGrant grant;
+        private final WordSwap swap = new WordSwap();
+        private @Nullable NodeLease lease;
+        private Kind kind = Kind.END;
+        /// Whether its word is not as it should be. If it stays so, the client has scribbled.
+        private boolean isUnsettled;
         private boolean survived;
-        private boolean scribbled;
-        /// Whether it only loses its word, and ends later.
-        private boolean isExpiring;
 
-        private Move(NodeLease lease, @Nullable PendingGrant grant) {
-            this.lease = lease;
-            this.grant = grant;
-        }
-
-        private static Move ofExpiring(NodeLease lease) {
-            Move move = new Move(lease, null);
-            move.isExpiring = true;
-            return move;
+        private NodeLease lease() {
+            return Objects.requireNonNull(lease);
         }
     }
 
-    /// @param leaseEnded told of leases that have ended
-    public LeaseCommit(NodeOptions options, LeaseRegister table, NodeFabric fabric, Leftovers leftovers,
-            Consumer<NodeLease> leaseEnded) {
+    LeaseCommit(NodeOptions options, LeaseRegister table, LeaseDemands demands, NodeActivity activity, FabricPart device,
+            Leftovers leftovers) {
         this.options = options;
         this.table = table;
+        this.demands = demands;
+        this.activity = activity;
         this.leftovers = leftovers;
-        this.leaseEnded = leaseEnded;
         clock = options.clock();
-        backing = fabric.backing();
-        loopBack = fabric.loopBack();
+        backing = device.backing();
+        swapper = device.swapper();
     }
 
     /// Runs rounds until nothing is queued.
     public void run() {
         while (table.hasWork()) {
-            List<Move> ends = new ArrayList<>();
-            table.takeEnding().forEach(lease -> ends.add(new Move(lease, null)));
-            List<Move> begins = new ArrayList<>();
-            table.takeReady().forEach(grant -> prepare(grant, begins));
-            List<Move> expiring = table.takeExpiring().stream().map(Move::ofExpiring).toList();
-            swapWords(Stream.concat(ends.stream(), expiring.stream()).toList(), begins);
-            expiring.forEach(this::finishExpiring);
-            changeKeys(ends, begins);
-            ends.forEach(this::finishEnd);
-            if (!begins.isEmpty()) {
-                // One look at the clock for all, after the last of their keys works.
-                long now = clock.getAsLong();
-                begins.forEach(move -> finishBegin(move, now));
-            }
+            take();
+            swapWords();
+            changeKeys();
+            finish();
         }
     }
 
-    private void prepare(PendingGrant grant, List<Move> begins) {
-        if (grant.demand.isOver()) {
+    private void take() {
+        size = 0;
+        while (size < LeaseRegister.ROUND_MAX && !table.ending.isEmpty()) {
+            add(table.ending.remove(), Kind.END);
+        }
+        while (!table.expiring.isEmpty()) {
+            add(table.expiring.remove(), Kind.EXPIRE);
+        }
+        table.takeUnblocked();
+        for (int left = LeaseRegister.ROUND_MAX; left > 0; left--) {
+            NodeLease lease = table.pollReady();
+            if (lease == null) {
+                break;
+            }
+            prepare(lease);
+        }
+    }
+
+    private void add(NodeLease lease, Kind kind) {
+        if (size == moves.size()) {
+            moves.add(new Move());
+        }
+        Move move = moves.get(size++);
+        move.lease = lease;
+        move.kind = kind;
+        move.survived = false;
+        // The words of a session that has ended are given up with it, and are closed to it first.
+        move.isUnsettled = !lease.session.ended && !lease.isFinal;
+        move.swap.select(lease.session.row, lease.word);
+        if (kind == Kind.BEGIN) {
+            move.swap.aim(WordBits.word(lease.era, 0), WordBits.word(lease.era, lease.units));
+        } else {
+            move.swap.aim(WordBits.word(lease.era, lease.units), WordBits.word(lease.era + 1, 0));
+        }
+    }
+
+    private void prepare(NodeLease lease) {
+        LeaseDemand demand = Objects.requireNonNull(lease.demand);
+        NodeSession session = lease.session;
+        if (!session.isActive()) {
+            demands.stall(lease);
             return;
         }
-        if (!grant.session.isActive()) {
-            table.stall(grant);
-            return;
-        }
-        if (table.size() >= options.maxLeases()) {
-            table.refuse(grant, Reason.OUT_OF_WINDOWS,
+        if (!table.tryCount()) {
+            demands.refuse(demand, Reason.OUT_OF_WINDOWS,
                     "all " + options.maxLeases() + " leases of the node are in use; raise maxLeases of its NodeOptions");
             return;
         }
         Opening opening;
         try {
-            opening = backing.take(grant.session, grant.terms);
+            opening = backing.take(session);
         } catch (RefusedException e) {
-            table.refuse(grant, e.reply());
+            table.uncount();
+            demands.refuse(demand, e.reply());
             return;
         }
-        int word = grant.session.row.take();
+        int word = session.row.take();
         if (word < 0) {
-            leftovers.untilDone(opening::release);
-            table.refuse(grant, Reason.OUT_OF_WORDS, "all " + options.maxLeasesPerSession()
+            table.uncount();
+            leftovers.untilDone(() -> backing.release(opening));
+            demands.refuse(demand, Reason.OUT_OF_WORDS, "all " + options.maxLeasesPerSession()
                     + " leases of the session are in use; raise maxLeasesPerSession of the node's NodeOptions");
             return;
         }
-        NodeLease lease = table.begin(grant, word);
+        if (demand.base != null) {
+            // The units of an upgrade count from the begin of its base.
+            lease.terms = Objects.requireNonNull(demand.upgradeTerms).longerBy(clock.getAsLong() - demand.base.beginNanos);
+        }
         lease.opening = opening;
-        begins.add(new Move(lease, grant));
+        table.begin(lease, word);
+        add(lease, Kind.BEGIN);
     }
 
     // ---- words
 
-    private void swapWords(List<Move> ends, List<Move> begins) {
-        List<Move> open = new ArrayList<>(ends.size() + begins.size());
-        for (Move move : ends) {
-            // The words of a session that has ended are given up with it, and are closed to it first.
-            if (!move.lease.session.ended && !move.lease.isFinal) {
-                move.lease.swap.aim(WordBits.word(move.lease.era, move.lease.units), WordBits.word(move.lease.era + 1, 0));
-                open.add(move);
+    private void swapWords() {
+        for (int tries = 1; tries <= SWAP_TRIES_MAX; tries++) {
+            for (int i = 0; i < size; i++) {
+                if (moves.get(i).isUnsettled) {
+                    swaps.add(moves.get(i).swap);
+                }
+            }
+            if (swaps.isEmpty()) {
+                return;
+            }
+            swapper.swap(swaps);
+            swaps.clear();
+            for (int i = 0; i < size; i++) {
+                Move move = moves.get(i);
+                move.isUnsettled = move.isUnsettled && !isSettled(move);
             }
         }
-        for (Move move : begins) {
-            move.lease.swap.aim(WordBits.word(move.lease.era, 0), WordBits.word(move.lease.era, move.lease.units));
-            open.add(move);
-        }
-        for (int tries = 1; tries <= SWAP_TRIES_MAX && !open.isEmpty(); tries++) {
-            loopBack.swap(open.stream().map(move -> move.lease.swap).toList());
-            open.removeIf(this::isSettled);
-        }
-        open.forEach(move -> move.scribbled = true);
     }
 
     /// Looks at what a swap has observed.
     ///
     /// @return whether the word is as it should be; if not, the next try is prepared
     private boolean isSettled(Move move) {
-        NodeLease lease = move.lease;
-        if (lease.swap.isDone()) {
+        if (move.swap.isDone()) {
             return true;
         }
-        long observed = lease.swap.observed();
+        NodeLease lease = move.lease();
+        long observed = move.swap.observed();
         int units = WordBits.unitsOf(observed);
-        boolean extended = move.grant == null && WordBits.eraOf(observed) == lease.era
+        boolean extended = move.kind != Kind.BEGIN && WordBits.eraOf(observed) == lease.era
                 && Integer.compareUnsigned(units, lease.units) > 0;
         if (extended) {
             lease.units = units;
-            move.survived = !move.isExpiring && !lease.forced && lease.deadlineNanos(units) - clock.getAsLong() > 0;
+            move.survived = move.kind == Kind.END && !lease.forced && lease.deadlineNanos(units) - clock.getAsLong() > 0;
             if (move.survived) {
                 return true;
             }
         }
         // Extended, but not long enough, or no further than the lease's longest life; or scribbled over.
-        lease.swap.aim(observed, lease.swap.desired());
+        move.swap.aim(observed, move.swap.desired());
         return false;
     }
 
     // ---- keys
 
-    private void changeKeys(List<Move> ends, List<Move> begins) {
-        for (Move move : ends) {
-            if (!move.survived && move.lease.opening != null) {
-                if (move.lease.isRevoked && !move.lease.session.ended && move.lease.opening.isOpen()) {
-                    move.lease.session.revokedKeys.add(move.lease.opening.key(), move.lease.deadlineNanos(move.lease.units));
+    private void changeKeys() {
+        for (int i = 0; i < size; i++) {
+            Move move = moves.get(i);
+            NodeLease lease = move.lease();
+            Opening opening = lease.opening;
+            if (opening != null && move.kind == Kind.END && !move.survived) {
+                if (lease.isRevoked && !lease.session.ended && opening.isOpen()) {
+                    lease.session.revokedKeys.add(opening.key(), lease.deadlineNanos(lease.units));
                 }
-                move.lease.opening.close();
-            }
-        }
-        for (Move move : begins) {
-            if (!move.scribbled && move.lease.session.isActive()) {
-                Objects.requireNonNull(move.lease.opening).open();
+                backing.close(lease.session, opening);
+            } else if (opening != null && move.kind == Kind.BEGIN && !move.isUnsettled && lease.session.isActive()) {
+                backing.open(lease.session, opening, lease.offset(), lease.lengthBytes(), lease.terms.access());
             }
         }
         backing.run();
@@ -202,72 +231,96 @@ public final class LeaseCommit {
 
     // ---- ends and begins
 
-    private void finishExpiring(Move move) {
+    private void finish() {
+        // One look at the clock for all, after the last of their keys works. Ends need none.
+        long nowNanos = size > 0 && moves.get(size - 1).kind != Kind.END ? clock.getAsLong() : 0;
+        for (int i = 0; i < size; i++) {
+            Move move = moves.get(i);
+            switch (move.kind) {
+                case END -> finishEnd(move);
+                case EXPIRE -> finishExpiring(move, nowNanos);
+                case BEGIN -> finishBegin(move, nowNanos);
+            }
+            move.lease = null;
+            move.swap.select(null, 0);
+        }
+    }
+
+    private void finishExpiring(Move move, long nowNanos) {
         // If the holder was first each time, its word is open still and extensions succeed: the lease goes on as any other.
-        if (!move.scribbled) {
-            table.makeFinal(move.lease);
+        if (!move.isUnsettled) {
+            table.makeFinal(move.lease(), nowNanos);
         }
     }
 
     private void finishEnd(Move move) {
         if (move.survived) {
-            table.activity().foundExtended();
-            table.live(move.lease);
+            activity.foundExtended();
+            table.live(move.lease(), clock.getAsLong());
+            if (move.lease().forced) {
+                // Another lease of its request was refused in this round.
+                table.end(move.lease());
+            }
         } else {
-            table.activity().ended(move.lease);
-            dropLease(move);
+            activity.ended(move.lease());
+            drop(move.lease(), move.isUnsettled);
         }
     }
 
     private void finishBegin(Move move, long nowNanos) {
-        NodeLease lease = move.lease;
-        PendingGrant grant = Objects.requireNonNull(move.grant);
+        NodeLease lease = move.lease();
+        LeaseDemand demand = Objects.requireNonNull(lease.demand);
         Opening opening = Objects.requireNonNull(lease.opening);
         if (opening.isOpen()) {
             // An upgrade has the life of its base, or a chain of upgrades could keep a range from its waiters for ever.
-            lease.begin(grant.base == null ? nowNanos : grant.base.beginNanos);
-            table.live(lease);
-            if (grant.demand.isOver()) {
+            lease.beginNanos = demand.base == null ? nowNanos : demand.base.beginNanos;
+            table.live(lease, nowNanos);
+            if (demand.isOver) {
                 // Another lease of the request was refused meanwhile.
-                table.end(lease, () -> { });
+                table.end(lease);
             } else {
-                table.grant(grant, lease, nowNanos);
+                demands.grant(demand, lease, nowNanos);
             }
             return;
         }
-        dropLease(move);
-        if (grant.demand.isOver()) {
+        Failed refusal = opening.refusal();
+        drop(lease, move.isUnsettled);
+        if (demand.isOver) {
             return;
         }
-        Failed refusal = opening.refusal();
-        if (move.scribbled) {
-            table.refuse(grant, Reason.BAD_REQUEST, "lease word " + lease.word + " changes while nobody holds a lease on it");
+        if (move.isUnsettled) {
+            demands.refuse(demand, Reason.BAD_REQUEST, "lease word " + lease.word + " changes while nobody holds a lease on it");
         } else if (refusal != null) {
-            table.refuse(grant, refusal);
-        } else if (++grant.failedOpenings == OPEN_TRIES_MAX) {
-            table.refuse(grant, Reason.UNAVAILABLE, "the node's device failed to bind a window, on " + OPEN_TRIES_MAX
+            demands.refuse(demand, refusal);
+        } else if (demand.failedToOpen() == OPEN_TRIES_MAX) {
+            demands.refuse(demand, Reason.UNAVAILABLE, "the node's device failed to bind a window, on " + OPEN_TRIES_MAX
                     + " queue pairs; see its limits on the length of a window");
         } else {
-            table.stall(grant);
+            demands.retry(demand, lease);
         }
     }
 
     /// Ends a lease for good, as soon as its key is dead.
-    private void dropLease(Move move) {
-        leftovers.untilDone(() -> {
-            NodeLease lease = move.lease;
-            if (lease.opening != null && !lease.opening.release()) {
-                return false;
-            }
-            lease.opening = null;
-            if (move.scribbled) {
-                lease.session.row.abandon();
-            } else {
-                lease.session.row.giveBack(lease.word);
-            }
-            table.forget(lease);
-            leaseEnded.accept(lease);
-            return true;
-        });
+    private void drop(NodeLease lease, boolean isScribbled) {
+        if (!tryDrop(lease, isScribbled)) {
+            leftovers.untilDone(() -> tryDrop(lease, isScribbled));
+        }
+    }
+
+    private boolean tryDrop(NodeLease lease, boolean isScribbled) {
+        if (lease.opening != null && !backing.release(lease.opening)) {
+            return false;
+        }
+        lease.opening = null;
+        if (isScribbled) {
+            lease.session.row.abandon();
+        } else {
+            lease.session.row.giveBack(lease.word);
+        }
+        if (lease.hasUpgrades) {
+            demands.refuseUpgrades(lease);
+        }
+        table.forget(lease);
+        return true;
     }
 }

@@ -1,28 +1,14 @@
 package io.leasehold.lease.internal.node.grant;
 
-import io.leasehold.lease.internal.node.fabric.LeaseTerms;
-import io.leasehold.lease.internal.node.memory.Allocation;
-import io.leasehold.lease.internal.protocol.ControlMessage.Granted;
-import io.leasehold.lease.internal.protocol.ControlMessage.GrantedAll;
-import io.leasehold.lease.internal.protocol.ControlMessage.OtherGrant;
-import io.leasehold.lease.internal.protocol.ControlMessage.Reply;
+import io.leasehold.lease.internal.protocol.ReplyEncoder;
+import io.leasehold.lease.internal.time.TimingWheel.Timer;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/// A client's request for one lease or several, which is answered once: when all are granted, or when the first is refused. Touched by
-/// the control thread alone, and changed by [LeaseRegister] only.
+/// A client's request for one lease or several, which is answered once: when all are granted, or when the first is refused. Only
+/// [LeaseRegister] changes it, and uses it again if it was granted without a wait.
 public final class LeaseDemand {
-    /// One of the leases.
-    ///
-    /// @param base the lease that it upgrades
-    public record Wanted(Allocation space, LeaseTerms terms, @Nullable NodeLease base) {
-        public Wanted(Allocation space, LeaseTerms terms) {
-            this(space, terms, null);
-        }
-    }
-
     /// Learns how a request ends, before its client does. It may be called in the middle of a commit.
     @FunctionalInterface
     public interface Outcome {
@@ -31,63 +17,58 @@ public final class LeaseDemand {
         void decided(boolean isGranted);
     }
 
-    final NodeSession session;
-    final long requestId;
-    final Outcome outcome;
-    /// One for each lease, in the order of the request; fewer as long as not all were looked at.
-    final List<PendingGrant> grants;
-    private int left;
-    private boolean over;
-
-    LeaseDemand(NodeSession session, long requestId, int count, Outcome outcome) {
-        this.outcome = outcome;
-        this.session = session;
-        this.requestId = requestId;
-        left = count;
-        grants = new ArrayList<>(count);
-    }
-
+    NodeSession session;
+    long requestId;
+    Outcome outcome;
+    /// The lease that its only one upgrades.
+    @Nullable NodeLease base;
+    /// The terms of that upgrade as they were asked for.
+    @Nullable LeaseTerms upgradeTerms;
+    long patienceEndsNanos;
+    /// In the order of the request.
+    final List<NodeLease> leases = new ArrayList<>();
+    /// How many of them do not live yet.
+    int left;
     /// Whether it was answered.
-    boolean isOver() {
-        return over;
+    boolean isOver;
+    /// Made when a lease first waits for its range, and when one first stalls.
+    @Nullable Timer<Runnable> patience;
+    @Nullable Timer<Runnable> stall;
+    private int failedGenerations;
+    private int failedGeneration;
+
+    LeaseDemand(NodeSession session, long requestId, Outcome outcome) {
+        reset(session, requestId, outcome);
     }
 
-    /// One of its leases was refused.
-    ///
-    /// @return whether that is the first
-    boolean refuse() {
-        boolean first = !over;
-        over = true;
-        return first;
+    final void reset(NodeSession newSession, long newRequestId, Outcome newOutcome) {
+        session = newSession;
+        requestId = newRequestId;
+        outcome = newOutcome;
+        isOver = false;
     }
 
-    /// One more of its leases lives.
-    ///
-    /// @return whether that was the last, so that [#reply] can be sent
-    boolean grant() {
-        over = --left == 0;
-        return over;
-    }
-
-    /// What the client is told when all live.
-    Reply reply(long nowNanos) {
-        NodeLease lease = lease(0);
-        LeaseTerms terms = lease.terms;
-        Granted first = new Granted(lease.id, terms.offset(), terms.lengthBytes(), key(lease), session.generation, lease.word, lease.era,
-                lease.beginNanos, terms.unitNanos(), terms.units(), lease.endNanos, nowNanos);
-        if (grants.size() == 1) {
-            return first;
+    /// Notes that a range was not opened, and returns on how many queue pairs that has happened.
+    int failedToOpen() {
+        if (failedGeneration != session.generation) {
+            failedGeneration = session.generation;
+            failedGenerations++;
         }
-        List<OtherGrant> others = new ArrayList<>(grants.size() - 1);
-        for (int i = 1; i < grants.size(); i++) {
-            NodeLease other = lease(i);
-            others.add(new OtherGrant(other.id, key(other), other.word, other.era, other.beginNanos));
-        }
-        return new GrantedAll(first, others);
+        return failedGenerations;
     }
 
-    private NodeLease lease(int position) {
-        return Objects.requireNonNull(grants.get(position).lease);
+    /// Encodes what the client is told when all live.
+    ReplyEncoder reply(ReplyEncoder out, long nowNanos) {
+        NodeLease first = leases.getFirst();
+        LeaseTerms terms = first.terms;
+        int count = leases.size();
+        out.granted(requestId, count, first.id(), first.offset(), first.lengthBytes(), key(first), session.generation, first.word,
+                first.era).terms(count, first.beginNanos, terms.unitNanos(), terms.units(), first.beginNanos + terms.lifeNanos(), nowNanos);
+        for (int i = 1; i < count; i++) {
+            NodeLease other = leases.get(i);
+            out.other(other.id(), key(other), other.word, other.era, other.beginNanos);
+        }
+        return out.end();
     }
 
     /// The key that the lease has now: an activation may have changed it while others were waited for, or its deadline have passed.

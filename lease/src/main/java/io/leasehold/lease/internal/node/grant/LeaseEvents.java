@@ -33,10 +33,10 @@ public final class LeaseEvents {
         if (FlightRecorder.isInitialized() && Samples.GRANT.isEnabled()) {
             Grant event = new Grant();
             event.node = node;
-            event.lease = lease.id;
+            event.lease = lease.id();
             event.principal = lease.session.principal;
-            event.offset = lease.terms.offset();
-            event.lengthBytes = lease.terms.lengthBytes();
+            event.offset = lease.offset();
+            event.lengthBytes = lease.lengthBytes();
             event.mode = lease.terms.mode().name();
             event.termNanos = lease.terms.unitNanos() * lease.terms.units();
             event.commit();
@@ -64,7 +64,7 @@ public final class LeaseEvents {
         if (FlightRecorder.isInitialized() && Samples.EXPIRE.isEnabled()) {
             Expire event = new Expire();
             event.node = node;
-            event.lease = lease.id;
+            event.lease = lease.id();
             event.principal = lease.session.principal;
             event.commit();
         }

@@ -2,8 +2,10 @@ package io.leasehold.lease.internal.node.grant;
 
 import io.leasehold.lease.NodeReport;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
+import java.util.List;
+import java.util.function.ToLongFunction;
 
-/// Counts what a node does, and tells the flight recorder. For the control thread.
+/// Counts what one partition of a node does, and tells the flight recorder.
 public final class NodeActivity {
     private final int node;
     private long sessionsBegun;
@@ -62,8 +64,12 @@ public final class NodeActivity {
         recoveries++;
     }
 
-    public NodeReport.Activity report() {
-        return new NodeReport.Activity(sessionsBegun, sessionsSilent, grants, extensions, expiries, ends, conflicts, refusals,
-                recoveries);
+    /// The sums over all partitions.
+    public static NodeReport.Activity report(List<NodeActivity> all) {
+        ToLongFunction<ToLongFunction<NodeActivity>> sum = count -> all.stream().mapToLong(count).sum();
+        return new NodeReport.Activity(sum.applyAsLong(one -> one.sessionsBegun), sum.applyAsLong(one -> one.sessionsSilent),
+                sum.applyAsLong(one -> one.grants), sum.applyAsLong(one -> one.extensions), sum.applyAsLong(one -> one.expiries),
+                sum.applyAsLong(one -> one.ends), sum.applyAsLong(one -> one.conflicts), sum.applyAsLong(one -> one.refusals),
+                sum.applyAsLong(one -> one.recoveries));
     }
 }

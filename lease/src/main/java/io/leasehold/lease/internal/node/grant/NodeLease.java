@@ -1,51 +1,51 @@
 package io.leasehold.lease.internal.node.grant;
 
-import io.leasehold.lease.internal.node.fabric.LeaseTerms;
+import io.leasehold.lease.LeaseMode;
 import io.leasehold.lease.internal.node.fabric.Opening;
-import io.leasehold.lease.internal.node.fabric.WordSwap;
-import io.leasehold.lease.internal.node.grant.RangeLocks.Claim;
 import io.leasehold.lease.internal.node.memory.Allocation;
-import io.leasehold.lease.internal.time.TimingWheel.Timer;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.function.Consumer;
+import io.leasehold.lease.internal.node.memory.Claim;
 import org.jspecify.annotations.Nullable;
 
-/// What a node knows of a lease. Touched by the control thread alone, and changed by [LeaseRegister], [LeaseCommit] and
-/// `Activation` only. There may be one for each block of a map, so each object that it keeps counts.
-public final class NodeLease {
+/// What a node knows of a lease, from its request on. It belongs to the [Partition] of its session, and only [LeaseRegister],
+/// [LeaseCommit] and `Activation` change it. There may be one for each block of a map, so each field counts.
+///
+/// Once it has ended, the register uses the object for another lease unless it is [#isReferred].
+public final class NodeLease extends Claim {
     /// The life of a lease.
     public enum State {
+        /// It claims no range: it has just been asked for, or waits for its session to activate a data queue pair.
+        STALLED,
+        /// It waits for conflicting leases to end, and for conflicting requests that came before it.
+        WAITING,
+        /// It holds its range, and the next commit grants it.
+        READY,
         /// Its word is being set and its range opened; the client knows nothing of it.
         BEGINNING,
         /// Granted.
         LIVE,
         /// To be ended by the next commit, unless that finds that the client has extended it.
         ENDING,
-        /// Its key is dead.
+        /// Its key is dead, or it was refused.
         ENDED
     }
 
-    /// Grows with every grant; a lease with a smaller id is older. Boxed once for the three tables that it is a key of.
-    public final Long id;
-    final NodeSession session;
-    public final Allocation space;
-    public final LeaseTerms terms;
-    final Claim<PendingGrant> claim;
-    final int word;
-    final int era;
-    final WordSwap swap;
-    final Timer<Runnable> timer;
-    /// Those who wait for its end, whatever it ends for.
-    private List<Runnable> onEnded = List.of();
-
-    public State state = State.BEGINNING;
+    NodeSession session;
+    public Allocation space;
+    public LeaseTerms terms;
+    public State state;
+    /// Its request, until that has been granted.
+    @Nullable LeaseDemand demand;
+    /// Runs when it has ended, whatever it ends for.
+    @Nullable Runnable onEnded;
     /// What opens its range, if something does: nothing between the loss of a queue pair and the next activation.
     public @Nullable Opening opening;
+    int word;
+    int era;
     /// The units that its word held when the node last looked.
     int units;
+    /// Its place among the [Deadlines].
+    int place = Deadlines.NO_PLACE;
     long beginNanos;
-    long endNanos;
     /// Whether it ends even if the client has extended it.
     boolean forced;
     /// Whether the node ends it without its holder knowing.
@@ -55,24 +55,31 @@ public final class NodeLease {
     /// Whether an upgrade of it was ever asked for, which may still be waiting.
     boolean hasUpgrades;
 
-    NodeLease(long id, PendingGrant grant, LeaseTerms terms, Claim<PendingGrant> claim, int word, Consumer<NodeLease> due) {
-        this.id = id;
-        this.claim = claim;
-        this.word = word;
-        session = grant.session;
-        space = grant.space;
-        this.terms = terms;
-        era = session.row.era(word);
-        swap = session.row.swap(word);
-        units = terms.units();
-        timer = new Timer<>(() -> due.accept(this));
+    NodeLease(LeaseDemand demand, Allocation space, long offset, long lengthBytes, LeaseTerms terms) {
+        reset(demand, space, offset, lengthBytes, terms);
     }
 
-    /// The lease was granted at `nowNanos`.
-    void begin(long nowNanos) {
-        state = State.LIVE;
-        beginNanos = nowNanos;
-        endNanos = nowNanos + terms.lifeNanos();
+    /// Makes it a lease that has just been asked for.
+    final void reset(LeaseDemand newDemand, Allocation newSpace, long offset, long lengthBytes, LeaseTerms newTerms) {
+        setRange(offset, lengthBytes);
+        demand = newDemand;
+        session = newDemand.session;
+        space = newSpace;
+        terms = newTerms;
+        state = State.STALLED;
+        forced = false;
+        isRevoked = false;
+        isFinal = false;
+    }
+
+    @Override
+    public LeaseMode mode() {
+        return terms.mode();
+    }
+
+    /// Whether a request may still look at it after its end.
+    boolean isReferred() {
+        return demand != null || hasUpgrades;
     }
 
     /// Whether the node has not decided to end it. One that is due may have been extended.
@@ -80,23 +87,8 @@ public final class NodeLease {
         return !forced && (state == State.LIVE || state == State.ENDING);
     }
 
-    /// Has `action` run when the lease has ended.
-    void whenEnded(Runnable action) {
-        if (onEnded.isEmpty()) {
-            onEnded = new ArrayList<>(1);
-        }
-        onEnded.add(action);
-    }
-
-    /// Tells those who wait for its end.
-    void tellEnded() {
-        onEnded.forEach(Runnable::run);
-    }
-
-    /// When it ends if its word holds `wordUnits`: what the client asks for, but never beyond its longest life.
+    /// When it ends if its word holds `wordUnits`.
     long deadlineNanos(int wordUnits) {
-        long asked = Integer.toUnsignedLong(wordUnits);
-        // Compared by division: the product of a scribbled number and the unit may overflow.
-        return asked > terms.lifeNanos() / terms.unitNanos() ? endNanos : beginNanos + asked * terms.unitNanos();
+        return beginNanos + terms.nanosOf(wordUnits);
     }
 }

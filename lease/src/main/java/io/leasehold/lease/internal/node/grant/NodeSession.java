@@ -10,10 +10,10 @@ import io.leasehold.lease.internal.node.memory.Allocation;
 import io.leasehold.lease.internal.protocol.ControlMessage.Activate;
 import io.leasehold.lease.internal.protocol.ControlMessage.LeaseKey;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reply;
+import io.leasehold.lease.internal.protocol.ReplyEncoder;
 import io.leasehold.lease.internal.time.TimingWheel.Timer;
+import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -22,7 +22,7 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/// What a node knows of a session. Touched by the control thread alone.
+/// What a node knows of a session. The lock of its server thread guards it.
 public final class NodeSession implements Grantee {
     /// Most data queue pairs of a session: one in use, and the spare ones that `SessionOptions` allow.
     public static final int PATHS_MAX = 16;
@@ -35,12 +35,13 @@ public final class NodeSession implements Grantee {
     public final UUID id;
     public final String principal;
     public final Account account;
+    public final Partition partition;
     public final WordRow row;
     public final SessionReplies replies = new SessionReplies();
-    /// Its leases that have begun and not ended, by id, oldest first.
-    public final LinkedHashMap<Long, NodeLease> leases = new LinkedHashMap<>();
+    /// Its leases that have begun and not ended, by id.
+    public final IdTable<NodeLease> leases = new IdTable<>(NodeLease::id);
     /// Its requests for leases that are not answered.
-    final LinkedHashSet<PendingGrant> grants = new LinkedHashSet<>();
+    final List<LeaseDemand> demands = new ArrayList<>();
     /// Its session-bound memory, by offset.
     public final Map<Long, Allocation> memory = new HashMap<>();
     public final Timer<Runnable> term;
@@ -71,7 +72,7 @@ public final class NodeSession implements Grantee {
     /// Tests whether the proof still holds with which its client last introduced itself.
     public BooleanSupplier admission = () -> true;
     public long seenNanos;
-    /// How long the node had been away in all when it was seen.
+    /// How long the node has been away since.
     public long awayNanos;
     /// How many completions had been taken when it was found to be silent for too long; -1 if it was not.
     public long silentSince = -1;
@@ -81,10 +82,12 @@ public final class NodeSession implements Grantee {
     public record AskedActivation(long requestId, Activate request) {
     }
 
-    public NodeSession(UUID id, String principal, Account account, WordRow row, LongSupplier clock, Consumer<NodeSession> termOver) {
+    public NodeSession(UUID id, String principal, Account account, Partition partition, WordRow row, LongSupplier clock,
+            Consumer<NodeSession> termOver) {
         this.id = id;
         this.principal = principal;
         this.account = account;
+        this.partition = partition;
         this.row = row;
         connecting = new Pace(PATH_INTERVAL_NANOS, PATHS_MAX, clock.getAsLong());
         revokedKeys = new RevokedKeys(clock);
@@ -114,12 +117,19 @@ public final class NodeSession implements Grantee {
 
     /// Answers a request, now or when it is sent again.
     public void answer(long requestId, Reply reply) {
+        answer(requestId, partition.replies.any(requestId, reply));
+    }
+
+    void answer(long requestId, ReplyEncoder reply) {
         if (replies.answer(requestId, reply) && connection != null) {
-            connection.send(requestId, reply);
+            connection.send(reply.bytes(), reply.length());
         }
     }
 
-    public int leasesHeldOrWanted() {
-        return leases.size() + grants.size();
+    /// The session gave a sign of life at `nowNanos`.
+    public void see(long nowNanos) {
+        seenNanos = nowNanos;
+        awayNanos = 0;
+        silentSince = -1;
     }
 }

@@ -1,25 +1,34 @@
 package io.leasehold.lease.internal.node.grant;
 
+import com.google.common.collect.ImmutableSet;
+import com.google.common.collect.Sets;
 import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.AccessPolicy.Kind;
 import io.leasehold.lease.AccessPolicy.Target;
 import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.LeaseMode;
+import io.leasehold.lease.internal.node.memory.Allocation;
 import io.leasehold.lease.internal.protocol.AccessBits;
 import io.leasehold.lease.internal.protocol.ControlCodec;
-import io.leasehold.lease.internal.protocol.ControlMessage.Acquire;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
+import io.leasehold.lease.internal.protocol.LeaseMessage;
 import io.leasehold.lease.internal.protocol.RefusedException;
-import java.util.EnumSet;
+import java.util.Comparator;
+import java.util.List;
 import java.util.Set;
-import java.util.function.BooleanSupplier;
 
-/// Turns a request into the question that the node asks its [AccessPolicy]. Only the control thread uses it.
+/// Turns a request into the question that the node asks its [AccessPolicy]. It has no state.
 public final class Permissions {
     private static final System.Logger LOG = System.getLogger(Permissions.class.getName());
     private static final Set<AccessRight> READ = Set.of(AccessRight.READ);
     private static final Set<AccessRight> WRITE = Set.of(AccessRight.WRITE);
+    private static final int WRITE_BIT = AccessBits.mask(WRITE);
     private static final int READ_AND_ATOMIC = AccessBits.mask(Set.of(AccessRight.READ, AccessRight.ATOMIC));
+
+    /// Every set of rights, at the index whose bits are READ, WRITE and ATOMIC, so that a question allocates nothing.
+    private static final List<Set<AccessRight>> RIGHTS = Sets.powerSet(ImmutableSet.of(AccessRight.READ, AccessRight.WRITE,
+            AccessRight.ATOMIC)).stream().map(Set::copyOf).sorted(Comparator.comparingInt(rights -> indexOf(AccessBits.mask(rights))))
+            .toList();
 
     private final AccessPolicy policy;
 
@@ -41,7 +50,7 @@ public final class Permissions {
 
     /// The caller has checked that the session may change it.
     public void checkMayDestroy(NodeSession session, Target target) throws RefusedException {
-        if (!ask(() -> policy.allowsDestroying(session.principal, target))) {
+        if (!allowsDestroying(session, target)) {
             throw new RefusedException(Reason.NOT_PERMITTED, "the node's policy does not allow '" + session.principal + "' to destroy "
                     + target.kind() + " '" + target.name() + "'");
         }
@@ -53,16 +62,11 @@ public final class Permissions {
 
     /// Whether a resident engine may change a heap for the session, which takes the rights that a one-sided client needs.
     public boolean mayCallUpdates(NodeSession session, Target target) {
-        return allows(session, target, EnumSet.allOf(AccessRight.class));
+        return allows(session, target, RIGHTS.getLast());
     }
 
-    public void checkMayLease(NodeSession session, Target target, Acquire acquire) throws RefusedException {
-        check(session, target, rightsFor(target, acquire));
-    }
-
-    void checkMayGrant(PendingGrant grant) throws RefusedException {
-        Target target = grant.space.use().target();
-        check(grant.session, target, rightsFor(target, grant.terms.access(), grant.terms.mode() == LeaseMode.EXCLUSIVE));
+    public void checkMayLease(NodeSession session, Target target, int access, LeaseMode mode) throws RefusedException {
+        check(session, target, rightsFor(target, access, mode == LeaseMode.EXCLUSIVE));
     }
 
     public void checkMayCall(NodeSession session, Target target, int access) throws RefusedException {
@@ -71,25 +75,23 @@ public final class Permissions {
 
     /// Clients without `Feature.IDENTITY` lease a structure's index and the catalogue with ATOMIC even to read them. If such a client
     /// may not write, it gets READ alone instead of a refusal: it goes on reading, and the device refuses its atomics.
-    public Acquire narrowForOldReader(NodeSession session, Target target, Acquire acquire) {
-        boolean isIndexLease = acquire.access() == READ_AND_ATOMIC && (acquire.wholeChunk() || isCatalogueEntry(target));
-        return isIndexLease && !allows(session, target, rightsFor(target, acquire)) ? acquire.withAccess(AccessBits.mask(READ)) : acquire;
+    public int narrowForOldReader(NodeSession session, Allocation space, LeaseMessage asked) {
+        boolean isIndexLease = asked.access == READ_AND_ATOMIC && (asked.wholeChunk || space.isCatalogueEntry());
+        return isIndexLease && !allows(session, space.target(), rightsFor(space.target(), asked.access, asked.mode == LeaseMode.EXCLUSIVE))
+                ? AccessBits.mask(READ) : asked.access;
     }
 
-    private static Set<AccessRight> rightsFor(Target target, Acquire acquire) {
-        return rightsFor(target, acquire.access(), acquire.mode() == LeaseMode.EXCLUSIVE);
+    private static int indexOf(int access) {
+        return (AccessBits.allows(access, AccessRight.READ) ? 1 : 0) | (AccessBits.allows(access, AccessRight.WRITE) ? 2 : 0)
+                | (AccessBits.allows(access, AccessRight.ATOMIC) ? 4 : 0);
     }
 
     /// An exclusive lease keeps others from writing, and one atomic can remove an entry of a structure or a name of the cluster. So
     /// both need WRITE. On other named memory ATOMIC is a right of its own, for counters and locks.
     private static Set<AccessRight> rightsFor(Target target, int access, boolean isExclusive) {
-        Set<AccessRight> rights = EnumSet.allOf(AccessRight.class);
-        rights.removeIf(right -> !AccessBits.allows(access, right));
-        boolean changesStructure = rights.contains(AccessRight.ATOMIC) && (target.kind() == Kind.HEAP || isCatalogueEntry(target));
-        if (changesStructure || isExclusive) {
-            rights.add(AccessRight.WRITE);
-        }
-        return rights;
+        boolean changesStructure =
+                AccessBits.allows(access, AccessRight.ATOMIC) && (target.kind() == Kind.HEAP || isCatalogueEntry(target));
+        return RIGHTS.get(indexOf(changesStructure || isExclusive ? access | WRITE_BIT : access));
     }
 
     private static boolean isCatalogueEntry(Target target) {
@@ -104,16 +106,24 @@ public final class Permissions {
     }
 
     private boolean allows(NodeSession session, Target target, Set<AccessRight> rights) {
-        return ask(() -> policy.allows(session.principal, target, Set.copyOf(rights)));
+        try {
+            return policy.allows(session.principal, target, rights);
+        } catch (RuntimeException | Error e) {
+            return failed(e);
+        }
     }
 
-    private static boolean ask(BooleanSupplier question) {
+    private boolean allowsDestroying(NodeSession session, Target target) {
         try {
-            return question.getAsBoolean();
+            return policy.allowsDestroying(session.principal, target);
         } catch (RuntimeException | Error e) {
-            // A client chooses the names that the policy sees, so a failure of the policy must concern that client alone.
-            LOG.log(System.Logger.Level.WARNING, "the access policy failed; the request is refused", e);
-            return false;
+            return failed(e);
         }
+    }
+
+    /// A client chooses the names that the policy sees, so a failure of the policy must concern that client alone.
+    private static boolean failed(Throwable cause) {
+        LOG.log(System.Logger.Level.WARNING, "the access policy failed; the request is refused", cause);
+        return false;
     }
 }

@@ -1,26 +1,29 @@
 package io.leasehold.lease.internal.node.grant;
 
 import io.leasehold.lease.internal.protocol.ControlCodec;
-import io.leasehold.lease.internal.protocol.ControlMessage.Reply;
+import io.leasehold.lease.internal.protocol.ReplyEncoder;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Iterator;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// The last requests of a session and their answers, so that a request which is sent again, because its answer was lost with the
-/// queue pair, is not carried out again. For one thread.
+/// The last requests of a session and their encoded answers, so that a request which is sent again, because its answer was lost with the
+/// queue pair, is not carried out again. Once it is full, a new request takes the place and the buffer of the oldest. For one thread.
 public final class SessionReplies {
     /// Most requests of one session that may wait for their answers; a client of ours never has more than
     /// [ControlCodec#REQUESTS_MAX].
     public static final int UNANSWERED_MAX = ControlCodec.RECEIVES;
+    private static final byte[] NONE = {};
 
-    private final LinkedHashMap<Long, Entry> entries = new LinkedHashMap<>();
-    private int unanswered;
+    private final List<Entry> unanswered = new ArrayList<>();
+    private final ArrayDeque<Entry> answered = new ArrayDeque<>();
+    /// The ids of our clients grow, so a new request needs no search.
+    private long greatestId = Long.MIN_VALUE;
 
     private static final class Entry {
-        private @Nullable Reply reply;
+        long requestId;
+        byte[] reply = NONE;
+        int length;
     }
 
     /// What became of a request.
@@ -29,66 +32,72 @@ public final class SessionReplies {
         NEW,
         /// It is being carried out.
         UNANSWERED,
-        /// It has an answer; see [#reply].
+        /// It has an answer; see [#sendAgain].
         ANSWERED,
         /// It is new, but too many are unanswered.
         TOO_MANY
     }
 
     public Seen see(long requestId) {
-        Entry entry = entries.get(requestId);
-        if (entry != null) {
-            return entry.reply == null ? Seen.UNANSWERED : Seen.ANSWERED;
+        if (requestId <= greatestId) {
+            if (indexOfUnanswered(requestId) >= 0) {
+                return Seen.UNANSWERED;
+            }
+            if (findAnswered(requestId) != null) {
+                return Seen.ANSWERED;
+            }
         }
-        if (unanswered == UNANSWERED_MAX) {
+        if (unanswered.size() == UNANSWERED_MAX) {
             return Seen.TOO_MANY;
         }
-        unanswered++;
-        entries.put(requestId, new Entry());
-        forgetOldest();
+        greatestId = Math.max(greatestId, requestId);
+        Entry entry = unanswered.size() + answered.size() < ControlCodec.REPLIES_REMEMBERED ? new Entry() : answered.removeFirst();
+        entry.requestId = requestId;
+        unanswered.add(entry);
         return Seen.NEW;
     }
 
-    /// The oldest that has an answer goes: there are more entries than can be unanswered.
-    private void forgetOldest() {
-        Iterator<Entry> oldest = entries.values().iterator();
-        while (entries.size() > ControlCodec.REPLIES_REMEMBERED && oldest.hasNext()) {
-            if (oldest.next().reply != null) {
-                oldest.remove();
-            }
+    private int indexOfUnanswered(long requestId) {
+        int index = unanswered.size() - 1;
+        while (index >= 0 && unanswered.get(index).requestId != requestId) {
+            index--;
         }
+        return index;
     }
 
-    /// The answer to a request that was [Seen#ANSWERED].
-    public Reply reply(long requestId) {
-        Entry entry = entries.get(requestId);
-        if (entry == null || entry.reply == null) {
+    private @Nullable Entry findAnswered(long requestId) {
+        return answered.stream().filter(entry -> entry.requestId == requestId).findAny().orElse(null);
+    }
+
+    /// Sends the answer to a request that was [Seen#ANSWERED].
+    public void sendAgain(long requestId, ControlConnection connection) {
+        Entry entry = findAnswered(requestId);
+        if (entry == null) {
             throw new IllegalArgumentException("request " + requestId + " has no answer");
         }
-        return entry.reply;
+        connection.send(entry.reply, entry.length);
     }
 
     /// Keeps the answer of a request.
     ///
     /// @return whether it was unanswered until now
-    boolean answer(long requestId, Reply reply) {
-        Entry entry = entries.get(requestId);
-        if (entry == null || entry.reply != null) {
+    boolean answer(long requestId, ReplyEncoder reply) {
+        int index = indexOfUnanswered(requestId);
+        if (index < 0) {
             return false;
         }
-        entry.reply = reply;
-        unanswered--;
+        Entry entry = unanswered.remove(index);
+        entry.length = reply.length();
+        if (entry.reply.length < entry.length) {
+            entry.reply = new byte[entry.length];
+        }
+        System.arraycopy(reply.bytes(), 0, entry.reply, 0, entry.length);
+        answered.add(entry);
         return true;
     }
 
     /// The requests that have no answer, in the order they came.
     public List<Long> unanswered() {
-        List<Long> ids = new ArrayList<>(unanswered);
-        for (Map.Entry<Long, Entry> entry : entries.entrySet()) {
-            if (entry.getValue().reply == null) {
-                ids.add(entry.getKey());
-            }
-        }
-        return ids;
+        return unanswered.stream().map(entry -> entry.requestId).toList();
     }
 }

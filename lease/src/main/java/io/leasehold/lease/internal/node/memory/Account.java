@@ -1,8 +1,9 @@
 package io.leasehold.lease.internal.node.memory;
 
 import io.leasehold.lease.Quota;
+import java.util.concurrent.atomic.AtomicInteger;
 
-/// The memory that is charged to one principal. Only the control thread uses it.
+/// What is charged to one principal. Server threads count its leases, and only the control thread uses the rest.
 public final class Account {
     /// A small quota still allows so many names.
     private static final int NAMES_MIN = 64;
@@ -11,6 +12,8 @@ public final class Account {
     private Quota quota;
     private long usedBytes;
     private int names;
+    /// Held or asked for.
+    private final AtomicInteger leases = new AtomicInteger();
 
     public Account(String principal, Quota quota) {
         this.principal = principal;
@@ -35,6 +38,32 @@ public final class Account {
     /// all names.
     public boolean mayAddName(long nodeBytes, int nodeNames) {
         return names < Math.max(NAMES_MIN, (double) quota.memoryBytes() / nodeBytes * nodeNames);
+    }
+
+    /// Whether its quota has room for so many more leases.
+    public boolean mayAddLeases(int count) {
+        return (long) leases.get() + count <= quota.leases();
+    }
+
+    /// Charges so many leases, unless that would exceed its quota.
+    public boolean tryAddLeases(int count) {
+        int held;
+        do {
+            held = leases.get();
+            if ((long) held + count > quota.leases()) {
+                return false;
+            }
+        } while (!leases.compareAndSet(held, held + count));
+        return true;
+    }
+
+    /// Changes the number of its leases, whatever its quota is.
+    public void addLeases(int change) {
+        leases.addAndGet(change);
+    }
+
+    public String describeLeaseLimit() {
+        return "'" + principal + "' has reached its quota of " + quota.leases() + " leases";
     }
 
     /// @param sign 1 when it is allocated, and -1 when it is freed

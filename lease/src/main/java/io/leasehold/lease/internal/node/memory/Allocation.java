@@ -2,19 +2,13 @@ package io.leasehold.lease.internal.node.memory;
 
 import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.HeapKind;
-import io.leasehold.lease.internal.node.memory.IntervalIndex.Interval;
-import java.util.Collections;
-import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
-import java.util.SequencedSet;
+import io.leasehold.lease.internal.protocol.ControlCodec;
 import java.util.UUID;
-import java.util.function.Consumer;
-import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/// A piece of a node's memory that was handed out as one: the most that one lease can cover. It knows the leases that live on it,
-/// oldest first, and on a chunk of a heap also which of them can see what.
-public final class Allocation {
+/// A piece of a node's memory that was handed out as one: the most that one lease can cover. Server threads only read it, and
+/// change its [Claims].
+public final class Allocation extends Interval {
     /// What the memory is for.
     public sealed interface Use {
         /// Bound to a session.
@@ -59,37 +53,29 @@ public final class Allocation {
         }
     }
 
-    private final long offset;
-    private final long lengthBytes;
     private final long reservedBytes;
     private final Account account;
+    private final Claims claims;
     private Use use;
-    // Lease ids grow with time, and this keeps the order of adding: the first is the oldest. With each that covers a part of a chunk goes
-    // its place among those that do.
-    private final LinkedHashMap<Long, @Nullable Interval<Long>> leases = new LinkedHashMap<>();
-    private final IntervalIndex<Long> onParts;
-    /// Those that cover all of a chunk.
-    private final LinkedHashSet<Long> onAll = new LinkedHashSet<>();
+    // Each grant needs these two, and deriving them from the use allocates.
+    private final long identity;
+    private AccessPolicy.Target target;
     private int finalLeases;
-    private volatile boolean isLeased;
+    private boolean isCondemned;
+    private boolean isPending;
+    /// Its state in the heap, if it is a chunk.
+    @Nullable HeapChunk chunk;
 
-    /// @param chance balances an index of what clients choose; unknown to them
-    Allocation(long offset, long lengthBytes, long reservedBytes, Use use, Account account, RandomGenerator chance) {
+    /// @param secret balances an index of what clients choose; unknown to them
+    Allocation(long offset, long lengthBytes, long reservedBytes, Use use, Account account, int threads, long secret) {
+        id = offset;
+        setRange(offset, lengthBytes);
         this.reservedBytes = reservedBytes;
         this.account = account;
-        this.offset = offset;
-        this.lengthBytes = lengthBytes;
         this.use = use;
-        onParts = new IntervalIndex<>(chance);
-    }
-
-    public long offset() {
-        return offset;
-    }
-
-    /// The length as it was asked for.
-    public long lengthBytes() {
-        return lengthBytes;
+        identity = use.allocation();
+        target = use.target();
+        claims = new Claims(this, threads, secret);
     }
 
     /// The length as it was taken from the node's memory.
@@ -121,59 +107,61 @@ public final class Allocation {
         finalLeases--;
     }
 
+    /// See [Use#allocation].
+    public long identity() {
+        return identity;
+    }
+
+    /// See [Use#target].
+    public AccessPolicy.Target target() {
+        return target;
+    }
+
     /// Gives named memory another name.
     public void rename(String name) {
-        use = new Use.Named(use.allocation(), name);
+        use = new Use.Named(identity, name);
+        target = use.target();
     }
 
     /// Whether all of a range lies inside.
-    public boolean covers(long start, long bytes) {
-        return start >= offset && bytes <= lengthBytes && start - offset <= lengthBytes - bytes;
+    public boolean covers(long offset, long bytes) {
+        return offset >= start && bytes <= end - start && offset - start <= end - start - bytes;
     }
 
-    /// Whether a lease lives here. Any thread may ask.
+    public Claims claims() {
+        return claims;
+    }
+
+    /// Whether a lease lives here, or waits to. Any thread may ask.
     public boolean isLeased() {
-        return isLeased;
+        return claims.size() > 0;
     }
 
-    /// The ids of the leases that live here, oldest first.
-    public SequencedSet<Long> leases() {
-        return Collections.unmodifiableSequencedSet(leases.sequencedKeySet());
+    /// Whether it is to be freed when the device has taken back the keys of its last leases.
+    public boolean isCondemned() {
+        return isCondemned;
     }
 
-    /// A lease on `[start, end)` begins to live, younger than all others.
-    public void leaseBegins(Long id, long start, long end) {
-        boolean isChunk = use instanceof Use.HeapChunk;
-        boolean isAll = start == offset && end == offset + lengthBytes;
-        Interval<Long> part = isChunk && !isAll ? new Interval<>(start, end, id) : null;
-        leases.put(id, part);
-        isLeased = true;
-        if (part != null) {
-            onParts.add(part);
-        } else if (isChunk) {
-            onAll.add(id);
-        }
+    public void setCondemned(boolean is) {
+        isCondemned = is;
     }
 
-    public void leaseEnds(long id) {
-        Interval<Long> part = leases.remove(id);
-        isLeased = !leases.isEmpty();
-        if (part != null) {
-            onParts.remove(part);
-        } else {
-            onAll.remove(id);
-        }
+    /// Whether it becomes a session's memory only when its first lease is granted.
+    public boolean isPending() {
+        return isPending;
     }
 
-    /// The leases that live on all of a chunk, oldest first.
-    SequencedSet<Long> leasesOnAll() {
-        return Collections.unmodifiableSequencedSet(onAll);
+    public void setPending(boolean is) {
+        isPending = is;
     }
 
-    /// Has `found` see the leases on parts of a chunk that can see a byte of `[start, end)`, up to `max` of them.
-    ///
-    /// @return whether there are no more
-    boolean forSomeOnPart(long start, long end, int max, Consumer<Long> found) {
-        return onParts.forSomeOverlapping(start, end, max, found);
+    public boolean isCatalogueEntry() {
+        return target.kind() == AccessPolicy.Kind.NAMED && target.name().startsWith(ControlCodec.CATALOGUE_PREFIX);
+    }
+
+    /// Whether the control thread has to learn that a lease has just left, because memory may become free.
+    public boolean awaitsEnds() {
+        return isCondemned
+                || (chunk == null ? isCatalogueEntry() : chunk.quarantine.bytes() > 0 || (chunk.allocatedBytes() == 0 && !isLeased()));
     }
 }

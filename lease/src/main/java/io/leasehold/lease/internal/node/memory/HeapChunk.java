@@ -26,6 +26,7 @@ final class HeapChunk {
         this.space = space;
         this.kind = kind;
         quarantine = new Quarantine(space);
+        space.chunk = this;
     }
 
     long bytes() {

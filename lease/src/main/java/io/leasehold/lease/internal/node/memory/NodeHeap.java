@@ -12,7 +12,7 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.EnumMap;
-import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -240,7 +240,7 @@ public final class NodeHeap {
     ///
     /// @param bytesMin none are given if less waits in all these chunks together
     /// @param bytesEnough what waits in the chunks that are looked at
-    public Set<Long> leasesWaitedFor(HeapKind kind, long bytesMin, long bytesEnough) {
+    public Set<Claim> leasesWaitedFor(HeapKind kind, long bytesMin, long bytesEnough) {
         if (quarantinedBytes < bytesMin) {
             return Set.of();
         }
@@ -250,7 +250,7 @@ public final class NodeHeap {
             return Set.of();
         }
         held.sort(Comparator.comparingDouble(HeapChunk::livePart));
-        Set<Long> leases = new HashSet<>();
+        Set<Claim> leases = new LinkedHashSet<>();
         long bytes = 0;
         for (int i = 0; i < held.size() && bytes < bytesEnough; i++) {
             leases.addAll(held.get(i).quarantine.leases());
@@ -342,13 +342,21 @@ public final class NodeHeap {
         return null;
     }
 
+    /// Notes that a lease has ended. Before anything else happens to the heap, all ends must be noted, and then [#leaseEnded] called.
+    public void noteEnd(EndedLease lease) {
+        HeapChunk chunk = lease.space().chunk;
+        if (chunk != null) {
+            chunk.quarantine.note(lease);
+        }
+    }
+
     /// A lease on `space` has ended: what waited for it alone leaves quarantine.
     ///
     /// @return whether [#reclaim] has something to do
     public boolean leaseEnded(Allocation space, long lease) {
         HeapChunk chunk = chunks.get(space.offset());
-        if (chunk != null) {
-            Quarantine.Batch batch = chunk.quarantine.leaseEnded(lease);
+        if (chunk != null && chunk.space == space) {
+            Quarantine.Batch batch = chunk.quarantine.release(lease);
             if (batch != null) {
                 released.add(new Released(chunk, batch));
             }
@@ -387,7 +395,7 @@ public final class NodeHeap {
     }
 
     private boolean isUnused(HeapChunk chunk) {
-        return chunk.freeBytes() == chunk.bytes() && chunk.space.leases().isEmpty() && users.allowUpkeep();
+        return chunk.freeBytes() == chunk.bytes() && !chunk.space.isLeased() && users.allowUpkeep();
     }
 
     /// Gives up a chunk that the heap has offered, unless it is in use again.
@@ -530,23 +538,30 @@ public final class NodeHeap {
         return indexLocks.values();
     }
 
-    /// A lease has begun on `space`, and its holder does not know yet. The resident engine must see it before it can be used.
-    ///
-    /// @param conflicts whether it conflicts with an exclusive lease
-    /// @param isFirst whether `space` had no lease before
-    public void leaseBegins(Allocation space, long lease, Range range, boolean conflicts, boolean isFirst) {
-        boolean locksIndex = conflicts && !(space.use() instanceof Use.HeapChunk chunk && chunk.kind() == HeapKind.DATA);
-        if (locksIndex) {
-            indexLocks.put(lease, range);
-        }
-        if (residence != null && (locksIndex || isFirst)) {
+    /// Makes sure that the resident engine sees a new lease before its holder can use it. Any server thread may call it.
+    public void showLease() {
+        if (residence != null) {
             residence.pass();
         }
     }
 
-    /// The key of a lease is dead.
-    public void unlock(long lease) {
-        indexLocks.remove(lease);
+    /// As [#showLease], for a lease on `space` that conflicts with an exclusive one.
+    public void lock(Allocation space, Claim lease) {
+        if (isIndex(space)) {
+            indexLocks.put(lease.id(), new Range(lease.offset(), lease.lengthBytes()));
+        }
+        showLease();
+    }
+
+    /// The key of such a lease is dead.
+    public void unlock(Allocation space, Claim lease) {
+        if (isIndex(space)) {
+            indexLocks.remove(lease.id());
+        }
+    }
+
+    private static boolean isIndex(Allocation space) {
+        return space.chunk == null || space.chunk.kind != HeapKind.DATA;
     }
 
     /// Gives all of it to `free`.

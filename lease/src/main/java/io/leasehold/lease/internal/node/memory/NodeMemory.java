@@ -29,7 +29,8 @@ public final class NodeMemory {
     private final MemorySegment memory;
     private final FreeRanges zeroed = new FreeRanges(_ -> false);
     private final ArrayDeque<Span> freed = new ArrayDeque<>();
-    private final TreeMap<Long, Allocation> allocations = new TreeMap<>();
+    private final IntervalIndex<Allocation> allocations;
+    private final int threads;
     private final Map<AccessPolicy.Kind, Long> bytesByKind = new EnumMap<>(AccessPolicy.Kind.class);
     private final Set<Allocation> offered = new LinkedHashSet<>();
     private final RandomGenerator chance;
@@ -42,16 +43,18 @@ public final class NodeMemory {
     /// @param memory all of it; zero
     /// @param chance unknown to clients
     public NodeMemory(MemorySegment memory, RandomGenerator chance) {
-        this(memory, List.of(), chance);
+        this(memory, List.of(), 1, chance);
     }
 
-    /// The same with pools.
+    /// The same with pools, and for several server threads.
     ///
     /// @throws IllegalArgumentException if they do not fit
-    public NodeMemory(MemorySegment memory, List<PoolSize> pools, RandomGenerator chance) {
+    public NodeMemory(MemorySegment memory, List<PoolSize> pools, int threads, RandomGenerator chance) {
         PoolSize.checkFit(pools, memory.byteSize());
         this.memory = memory;
         this.chance = chance;
+        this.threads = threads;
+        allocations = new IntervalIndex<>(chance.nextLong());
         generalBytes = memory.byteSize() - PoolSize.sum(pools);
         zeroed.add(0, generalBytes);
         long offset = generalBytes;
@@ -130,18 +133,19 @@ public final class NodeMemory {
         if (offset < 0) {
             return null;
         }
-        Allocation allocation = new Allocation(offset, lengthBytes, reserved, use, account, chance);
+        Allocation allocation = new Allocation(offset, lengthBytes, reserved, use, account, threads, chance.nextLong());
         account.charge(allocation, 1);
-        allocations.put(offset, allocation);
+        allocations.add(allocation);
         bytesByKind.merge(use.target().kind(), reserved, Long::sum);
         return allocation;
     }
 
     /// Frees an allocation that no lease lives on.
     public void free(Allocation allocation) {
-        if (!allocation.leases().isEmpty() || allocations.remove(allocation.offset()) != allocation) {
+        if (allocation.isLeased() || at(allocation.offset()) != allocation) {
             throw new IllegalStateException("allocation at " + allocation.offset() + " has leases or was freed before");
         }
+        allocations.remove(allocation);
         long reserved = allocation.reservedBytes();
         bytesByKind.merge(allocation.use().target().kind(), -reserved, Long::sum);
         allocation.account().charge(allocation, -1);
@@ -156,8 +160,7 @@ public final class NodeMemory {
 
     /// The allocation that holds the byte at `offset`, if there is one.
     public @Nullable Allocation at(long offset) {
-        Map.Entry<Long, Allocation> entry = allocations.floorEntry(offset);
-        return entry != null && entry.getValue().covers(offset, 1) ? entry.getValue() : null;
+        return allocations.findOverlapping(offset, offset + 1);
     }
 
     /// Notes a chunk that its heap does not need. It cannot be freed at once, because a request for a lease on it may be queued.
@@ -171,7 +174,7 @@ public final class NodeMemory {
 
     /// Returns the chunks that heaps have offered since the last call.
     public List<Allocation> takeOffers() {
-        List<Allocation> chunks = List.copyOf(offered);
+        List<Allocation> chunks = offered.isEmpty() ? List.of() : List.copyOf(offered);
         offered.clear();
         return chunks;
     }
@@ -179,6 +182,10 @@ public final class NodeMemory {
     /// Reads the first word of an allocation on which no lease lives, so that no device can be changing it.
     public long firstWord(Allocation allocation) {
         return memory.get(ValueLayout.JAVA_LONG_UNALIGNED, allocation.offset());
+    }
+
+    public boolean hasFreed() {
+        return !freed.isEmpty();
     }
 
     /// Zeroes up to `bytesMax` freed bytes and makes them allocatable.

@@ -1,26 +1,24 @@
 package io.leasehold.lease.internal.node.memory;
 
 import io.leasehold.lease.internal.protocol.ControlMessage.Range;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
-import java.util.Collections;
 import java.util.HashMap;
-import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.SequencedSet;
 import java.util.Set;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /// The retired ranges of one chunk that leases granted before may still see.
 ///
 /// A range waits for the leases on parts of the chunk that can see it, one after the other from the youngest on, and then for those on
-/// all of it. Lease ids grow with time, so for these it is enough to remember the youngest that lived: the range is free when the oldest
-/// that lives is younger. Ranges that share this limit form one batch, and only the first batch is ever looked at, however much is in
-/// quarantine. A range that very many can see waits so for all leases on the chunk, lest a client keep the node busy. For one thread.
+/// all of it. Later leases have greater ids, so for these it is enough to count those up to the youngest that lived. Ranges that
+/// wait for the same leases form one batch, however many they are. The quarantine must have learnt of every end before it takes another
+/// range. A range that very many can see waits so for all leases on the chunk, lest a client keep the node busy. For one thread.
 final class Quarantine {
     private static final int SEEING_MAX = 16;
 
@@ -31,7 +29,8 @@ final class Quarantine {
 
         private final long base;
         private final int spansMax;
-        private final long youngest;
+        /// How many leases it waits for that no earlier batch waits for.
+        private int leases;
         /// Each the first granule and, in the lower half, their number.
         private long[] spans = new long[4];
         private int size;
@@ -40,10 +39,9 @@ final class Quarantine {
         private boolean isSorted;
         private long bytes;
 
-        private Batch(long base, int spansMax, long youngest) {
+        private Batch(long base, int spansMax) {
             this.base = base;
             this.spansMax = spansMax;
-            this.youngest = youngest;
         }
 
         private void add(long offset, long lengthBytes) {
@@ -126,51 +124,52 @@ final class Quarantine {
 
     /// Ranges that wait for leases of a set that were there when they came, in the order of their coming.
     private final class Line {
-        private final SequencedSet<Long> leases;
-        private final ArrayDeque<Batch> batches = new ArrayDeque<>();
+        /// By the greatest id that their leases can have.
+        private final TreeMap<Long, Batch> batches = new TreeMap<>();
+        private int counted;
 
-        private Line(SequencedSet<Long> leases) {
-            this.leases = leases;
+        /// @param live how many leases of the set there are now
+        private void add(Range range, int live) {
+            if (live > counted) {
+                Batch batch = new Batch(base, spansMax);
+                batch.leases = live - counted;
+                counted = live;
+                batches.put(claims.separateIds(), batch);
+            }
+            batches.lastEntry().getValue().add(range.offset(), range.lengthBytes());
         }
 
-        private void add(Range range) {
-            long last = leases.getLast();
-            if (batches.isEmpty() || batches.getLast().youngest != last) {
-                batches.add(batch(last));
+        private void ended(long lease) {
+            Map.Entry<Long, Batch> waiting = batches.ceilingEntry(lease);
+            if (waiting != null) {
+                waiting.getValue().leases--;
+                counted--;
             }
-            batches.getLast().add(range.offset(), range.lengthBytes());
         }
 
         /// Takes the next that waits for no lease any more, or `null`.
         private @Nullable Batch next() {
-            Batch first = batches.peekFirst();
-            return first != null && (leases.isEmpty() || leases.getFirst() > first.youngest) ? batches.removeFirst() : null;
+            return !batches.isEmpty() && batches.firstEntry().getValue().leases == 0 ? batches.pollFirstEntry().getValue() : null;
         }
     }
 
     private final int spansMax;
     private final long base;
-    private final Allocation space;
+    private final Claims claims;
     /// Behind the leases on all of the chunk.
-    private final Line behindWhole;
+    private final Line behindWhole = new Line();
     /// Behind all leases on the chunk: what more can see than are looked at one by one.
-    private final Line behindAll;
+    private final Line behindAll = new Line();
     /// What leases on parts can see, by the lease that it waits for.
     private final Map<Long, List<Range>> seen = new HashMap<>();
     /// All leases on parts that can see some of that.
-    private final Set<Long> seeing = new HashSet<>();
+    private final Map<Long, Claim> seeing = new HashMap<>();
     private long bytes;
 
     Quarantine(Allocation space) {
-        this.space = space;
+        claims = space.claims();
         base = space.offset();
         spansMax = (int) Math.max(Batch.SPANS_MIN, space.reservedBytes() / NodeMemory.GRANULE_BYTES / Long.SIZE);
-        behindWhole = new Line(space.leasesOnAll());
-        behindAll = new Line(space.leases());
-    }
-
-    private Batch batch(long youngest) {
-        return new Batch(base, spansMax, youngest);
     }
 
     /// How much is in it.
@@ -191,19 +190,24 @@ final class Quarantine {
 
     /// @param than leases on parts that are not older are of no concern
     private boolean mustWait(Range range, long than) {
-        List<Long> older = new ArrayList<>(1);
-        boolean areAll = space.forSomeOnPart(range.offset(), range.offset() + range.lengthBytes(), SEEING_MAX, id -> {
-            if (id < than) {
-                older.add(id);
+        List<Claim> older = new ArrayList<>(1);
+        boolean areAll = claims.forSomeOnPart(range.offset(), range.offset() + range.lengthBytes(), SEEING_MAX, claim -> {
+            if (claim.id() < than) {
+                older.add(claim);
             }
         });
         if (!areAll) {
-            behindAll.add(range);
+            behindAll.add(range, claims.size());
         } else if (!older.isEmpty()) {
-            seeing.addAll(older);
-            seen.computeIfAbsent(Collections.max(older), _ -> new ArrayList<>()).add(range);
-        } else if (!space.leasesOnAll().isEmpty()) {
-            behindWhole.add(range);
+            long youngest = 0;
+            for (Claim claim : older) {
+                seeing.put(claim.id(), claim);
+                youngest = Math.max(youngest, claim.id());
+            }
+            seen.computeIfAbsent(youngest, _ -> new ArrayList<>()).add(range);
+            claims.separateIds();
+        } else if (claims.sizeOnWhole() > 0) {
+            behindWhole.add(range, claims.sizeOnWhole());
         } else {
             return false;
         }
@@ -211,24 +215,32 @@ final class Quarantine {
     }
 
     /// The leases that it waits for, and perhaps others on the chunk.
-    Set<Long> leases() {
-        Set<Long> leases = new HashSet<>(seeing);
+    Set<Claim> leases() {
+        Set<Claim> leases = new LinkedHashSet<>(seeing.values());
         if (!behindWhole.batches.isEmpty()) {
-            leases.addAll(space.leasesOnAll());
+            leases.addAll(claims.onWhole());
         }
         if (!behindAll.batches.isEmpty()) {
-            leases.addAll(space.leases());
+            leases.addAll(claims.all());
         }
         return leases;
     }
 
+    /// Notes that a lease has ended. [#release] must follow for it, once all ends are noted.
+    void note(EndedLease lease) {
+        seeing.remove(lease.id());
+        behindAll.ended(lease.id());
+        if (lease.wasOnWhole()) {
+            behindWhole.ended(lease.id());
+        }
+    }
+
     /// Takes out all that waited for a lease that has ended, and for no other; as one batch, or `null` if there is nothing.
-    @Nullable Batch leaseEnded(long lease) {
+    @Nullable Batch release(long lease) {
         if (bytes == 0) {
             return null;
         }
-        Batch free = batch(0);
-        seeing.remove(lease);
+        Batch free = new Batch(base, spansMax);
         for (Range range : Objects.requireNonNullElse(seen.remove(lease), List.<Range>of())) {
             if (!mustWait(range, lease)) {
                 free.add(range.offset(), range.lengthBytes());

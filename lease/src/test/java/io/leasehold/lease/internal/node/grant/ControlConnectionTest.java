@@ -8,6 +8,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Beat;
 import io.leasehold.lease.internal.protocol.ControlMessage.Done;
 import io.leasehold.lease.internal.protocol.ControlMessage.Failed;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
+import io.leasehold.lease.internal.protocol.ReplyEncoder;
 import io.leasehold.rdma.AccessFlag;
 import io.leasehold.rdma.CompletionQueue;
 import io.leasehold.rdma.DeviceOptions;
@@ -18,6 +19,7 @@ import io.leasehold.rdma.QueuePairOptions;
 import io.leasehold.rdma.RdmaDevice;
 import io.leasehold.rdma.WorkCompletion;
 import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -43,7 +45,8 @@ final class ControlConnectionTest {
     private final QueuePair peer =
             domain.createQueuePair(QueuePairOptions.of(received, received).withDepth(ControlCodec.RECEIVES, ANSWERS));
     private final ControlConnection connection =
-            new ControlConnection(1, new UUID(0, 1), Optional.empty(), () -> true, _ -> { }, domain, completions, true);
+            new ControlConnection(1, new UUID(0, 1), Optional.empty(), () -> true, _ -> { }, domain, completions, new ReplyEncoder(),
+                    true);
     private final WorkCompletion completion = new WorkCompletion();
 
     ControlConnectionTest() {
@@ -141,7 +144,9 @@ final class ControlConnectionTest {
             receives.add(new long[] {completion.id(), completion.byteLength()});
         }
         for (int i = 0; i < receives.size(); i++) {
-            assertThat(connection.receive(receives.get(i)[0], (int) receives.get(i)[1])).isEqualTo(new Frame(i, new Beat(i)));
+            byte[] request = new byte[(int) receives.get(i)[1]];
+            connection.receive(receives.get(i)[0], request.length, request);
+            assertThat(ControlCodec.decode(MemorySegment.ofArray(request))).isEqualTo(new Frame(i, new Beat(i)));
         }
         return receives.size();
     }

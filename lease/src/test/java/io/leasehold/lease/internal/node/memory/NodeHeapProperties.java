@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.HeapKind;
+import io.leasehold.lease.LeaseMode;
 import io.leasehold.lease.Quota;
 import io.leasehold.lease.internal.node.memory.Allocation.Use;
 import io.leasehold.lease.internal.node.memory.FreeRanges.Span;
@@ -30,6 +31,36 @@ import net.jqwik.api.Property;
 /// Extents, retirement and quarantine against one table entry for each granule.
 final class NodeHeapProperties {
     private static final int GRANULE = NodeMemory.GRANULE_BYTES;
+    private static final int THREADS = 3;
+
+    private final Leases leases = new Leases();
+
+    /// Leases by the numbers that a test gives them, spread over the threads and over two modes. A thread's ids lag far behind another's.
+    private static final class Leases {
+        private final List<LeaseIds> ids = IntStream.range(0, THREADS).mapToObj(thread -> new LeaseIds(thread, THREADS)).toList();
+        private final Map<Long, TestClaim> claims = new HashMap<>();
+        private final Map<Long, Allocation> spaces = new HashMap<>();
+
+        void begin(Allocation space, long number, long start, long end) {
+            TestClaim claim = new TestClaim(number, number % 5 == 4 ? LeaseMode.SHARED : LeaseMode.UNCHECKED, start, end);
+            ids.getFirst().nextAbove(100 * number);
+            space.claims().add(claim, ids.get((int) number % THREADS));
+            claims.put(number, claim);
+            spaces.put(number, space);
+        }
+
+        boolean end(NodeHeap heap, long number) {
+            TestClaim claim = claims.remove(number);
+            Allocation space = spaces.remove(number);
+            space.claims().remove(claim, ids.get((int) number % THREADS), _ -> { });
+            heap.noteEnd(new EndedLease(space, claim.id(), 0, space.claims().isOnWhole(claim), false));
+            return heap.leaseEnded(space, claim.id());
+        }
+
+        List<Object> numbers(Set<Claim> found) {
+            return found.stream().map(claim -> ((TestClaim) claim).owner).toList();
+        }
+    }
 
     /// What the model knows: each granule that is not free, and who may still see it.
     private static final class Model {
@@ -55,7 +86,7 @@ final class NodeHeapProperties {
     void whatALeaseCanSeeIsNotHandedOutAgain(@ForAll long seed) {
         Random random = new Random(seed);
         try (Arena arena = Arena.ofConfined()) {
-            NodeMemory memory = new NodeMemory(arena.allocate(1 << 20), new Random(7));
+            NodeMemory memory = new NodeMemory(arena.allocate(1 << 20), List.of(), THREADS, new Random(7));
             NodeHeap heap = Objects.requireNonNull(NodeHeap.create(1, "heap", 128, memory, account()));
             Model model = new Model();
             long nextLease = 1;
@@ -122,7 +153,7 @@ final class NodeHeapProperties {
         });
     }
 
-    private static void lease(NodeHeap heap, Model model, Random random, long id) {
+    private void lease(NodeHeap heap, Model model, Random random, long id) {
         Allocation space = heap.spaces().get(random.nextInt(heap.spaces().size()));
         long start = space.offset();
         long end = start + space.lengthBytes();
@@ -130,26 +161,25 @@ final class NodeHeapProperties {
             start += random.nextLong(space.lengthBytes());
             end = start + 1 + random.nextLong(Math.min(end - start, 10_000));
         }
-        space.leaseBegins(id, start, end);
+        leases.begin(space, id, start, end);
         model.leases.put(id, new Model.Leased(space, start, end));
     }
 
-    private static void endLease(NodeHeap heap, Model model, Random random) {
+    private void endLease(NodeHeap heap, Model model, Random random) {
         if (!model.leases.isEmpty()) {
             List<Long> ids = new ArrayList<>(model.leases.keySet());
             end(heap, model, ids.get(random.nextInt(ids.size())));
         }
     }
 
-    private static void end(NodeHeap heap, Model model, long id) {
-        Allocation space = Objects.requireNonNull(model.leases.remove(id)).space;
-        space.leaseEnds(id);
-        heap.leaseEnded(space, id);
+    private void end(NodeHeap heap, Model model, long id) {
+        model.leases.remove(id);
+        leases.end(heap, id);
         model.quarantined.values().forEach(seenBy -> seenBy.remove(id));
         model.quarantined.values().removeIf(Set::isEmpty);
     }
 
-    private static void endAll(NodeHeap heap, NodeMemory memory, Model model) {
+    private void endAll(NodeHeap heap, NodeMemory memory, Model model) {
         new ArrayList<>(model.leases.keySet()).forEach(id -> end(heap, model, id));
         heap.reclaim(Integer.MAX_VALUE);
         assertThat(heap.quarantinedBytes()).isZero();
@@ -188,16 +218,16 @@ final class NodeHeapProperties {
         }
     }
 
-    private static int stepsToReclaim(IntStream blocks) {
+    private int stepsToReclaim(IntStream blocks) {
         return stepsToReclaim(blocks, Integer.MAX_VALUE);
     }
 
     /// Steps of 256 ranges that it takes to reclaim blocks of one granule.
     ///
     /// @param number of the first one that is retired when another lease has been granted
-    private static int stepsToReclaim(IntStream blocks, int number) {
+    private int stepsToReclaim(IntStream blocks, int number) {
         try (Arena arena = Arena.ofConfined()) {
-            NodeMemory memory = new NodeMemory(arena.allocate(16 << 20), new Random(7));
+            NodeMemory memory = new NodeMemory(arena.allocate(16 << 20), List.of(), THREADS, new Random(7));
             NodeHeap heap = Objects.requireNonNull(NodeHeap.create(1, "heap", 64, memory, account()));
             Span extent = Objects.requireNonNull(heap.allocate(HeapKind.DATA, 100_000 * GRANULE, 0));
             Allocation chunk = heap.spaces().getLast();
@@ -210,10 +240,11 @@ final class NodeHeapProperties {
                 assertThat(heap.retire(List.of(new Range(extent.offset() + (long) i * GRANULE, GRANULE)))).isNull();
             });
             assertThat(heap.quarantinedBytes()).isPositive();
-            chunk.leaseEnds(2);
+            if (retired[0] > number) {
+                leases.end(heap, 2);
+            }
             leaseAll(chunk, 3);
-            chunk.leaseEnds(1);
-            assertThat(heap.leaseEnded(chunk, 1)).isTrue();
+            assertThat(leases.end(heap, 1)).isTrue();
             int steps = 1;
             while (heap.reclaim(256)) {
                 steps++;
@@ -227,7 +258,7 @@ final class NodeHeapProperties {
     @Example
     void whereTheLeastLivesOnLeasesEndFirst() {
         try (Arena arena = Arena.ofConfined()) {
-            NodeMemory memory = new NodeMemory(arena.allocate(4 << 20), new Random(7));
+            NodeMemory memory = new NodeMemory(arena.allocate(4 << 20), List.of(), THREADS, new Random(7));
             NodeHeap heap = Objects.requireNonNull(NodeHeap.create(1, "heap", 64, memory, account()));
             int quarter = 64 << 10;
             for (int chunk = 1; chunk <= 3; chunk++) {
@@ -235,9 +266,9 @@ final class NodeHeapProperties {
                 leaseAll(heap.spaces().getLast(), chunk);
                 assertThat(heap.retire(List.of(new Range(extent.offset(), (long) chunk * quarter)))).isNull();
             }
-            assertThat(heap.leasesWaitedFor(HeapKind.DATA, 6 * quarter, Long.MAX_VALUE)).containsOnly(1L, 2L, 3L);
-            assertThat(heap.leasesWaitedFor(HeapKind.DATA, 6 * quarter, 3 * quarter)).containsOnly(3L);
-            assertThat(heap.leasesWaitedFor(HeapKind.DATA, 6 * quarter, 4 * quarter)).containsOnly(2L, 3L);
+            assertThat(leases.numbers(heap.leasesWaitedFor(HeapKind.DATA, 6 * quarter, Long.MAX_VALUE))).containsOnly(1L, 2L, 3L);
+            assertThat(leases.numbers(heap.leasesWaitedFor(HeapKind.DATA, 6 * quarter, 3 * quarter))).containsOnly(3L);
+            assertThat(leases.numbers(heap.leasesWaitedFor(HeapKind.DATA, 6 * quarter, 4 * quarter))).containsOnly(2L, 3L);
             assertThat(heap.leasesWaitedFor(HeapKind.DATA, 6 * quarter + 1, Long.MAX_VALUE)).isEmpty();
             assertThat(heap.leasesWaitedFor(HeapKind.INDEX, 1, Long.MAX_VALUE)).isEmpty();
         }
@@ -246,21 +277,19 @@ final class NodeHeapProperties {
     @Example
     void aLeaseHoldsUpOnlyWhatItCanSee() {
         try (Arena arena = Arena.ofConfined()) {
-            NodeMemory memory = new NodeMemory(arena.allocate(1 << 20), new Random(1));
+            NodeMemory memory = new NodeMemory(arena.allocate(1 << 20), List.of(), THREADS, new Random(1));
             NodeHeap heap = Objects.requireNonNull(NodeHeap.create(1, "heap", 64, memory, account()));
             long block = Objects.requireNonNull(heap.allocate(HeapKind.DATA, 4 * GRANULE, 0)).offset();
             Allocation chunk = heap.spaces().getLast();
-            chunk.leaseBegins(1L, block, block + GRANULE);
-            chunk.leaseBegins(2L, block + GRANULE - 1, block + GRANULE);
+            leases.begin(chunk, 1L, block, block + GRANULE);
+            leases.begin(chunk, 2L, block + GRANULE - 1, block + GRANULE);
             assertThat(heap.retire(List.of(new Range(block + GRANULE, GRANULE)))).isNull();
             assertThat(heap.quarantinedBytes()).as("beside them").isZero();
             assertThat(heap.retire(List.of(new Range(block, GRANULE)))).isNull();
-            assertThat(heap.leasesWaitedFor(HeapKind.DATA, 1, 1)).containsOnly(1L, 2L);
-            chunk.leaseBegins(3L, block, block + GRANULE);
-            chunk.leaseEnds(2);
-            assertThat(heap.leaseEnded(chunk, 2)).as("the other one lives").isFalse();
-            chunk.leaseEnds(1);
-            assertThat(heap.leaseEnded(chunk, 1)).as("the third began too late").isTrue();
+            assertThat(leases.numbers(heap.leasesWaitedFor(HeapKind.DATA, 1, 1))).containsOnly(1L, 2L);
+            leases.begin(chunk, 3L, block, block + GRANULE);
+            assertThat(leases.end(heap, 2)).as("the other one lives").isFalse();
+            assertThat(leases.end(heap, 1)).as("the third began too late").isTrue();
             assertThat(heap.reclaim(1)).isFalse();
             assertThat(heap.quarantinedBytes()).isZero();
         }
@@ -271,7 +300,7 @@ final class NodeHeapProperties {
     void quarantineDoesNotMakeAHeapGiveSingleBlocks() {
         try (Arena arena = Arena.ofConfined()) {
             int block = 4 << 10;
-            NodeMemory memory = new NodeMemory(arena.allocate((256 << 10) + 64), new Random(1));
+            NodeMemory memory = new NodeMemory(arena.allocate((256 << 10) + 64), List.of(), THREADS, new Random(1));
             NodeHeap heap = Objects.requireNonNull(NodeHeap.create(1, "heap", 64, memory, account()));
             Span used = Objects.requireNonNull(heap.allocate(HeapKind.DATA, 192 << 10, 256 << 10));
             assertThat(heap.retire(List.of(new Range(used.offset() + (192 << 10), 64 << 10)))).isNull();
@@ -287,25 +316,24 @@ final class NodeHeapProperties {
     @Example
     void whatVeryManyCanSeeWaitsForAllOfThem() {
         try (Arena arena = Arena.ofConfined()) {
-            NodeMemory memory = new NodeMemory(arena.allocate(1 << 20), new Random(1));
+            NodeMemory memory = new NodeMemory(arena.allocate(1 << 20), List.of(), THREADS, new Random(1));
             NodeHeap heap = Objects.requireNonNull(NodeHeap.create(1, "heap", 64, memory, account()));
             long block = Objects.requireNonNull(heap.allocate(HeapKind.DATA, 4 * GRANULE, 0)).offset();
             Allocation chunk = heap.spaces().getLast();
             int count = 100;
-            LongStream.rangeClosed(1, count).forEach(id -> chunk.leaseBegins(id, block, block + GRANULE));
+            LongStream.rangeClosed(1, count).forEach(id -> leases.begin(chunk, id, block, block + GRANULE));
             assertThat(heap.retire(List.of(new Range(block, GRANULE)))).isNull();
             assertThat(heap.leasesWaitedFor(HeapKind.DATA, 1, 1)).hasSize(count);
-            chunk.leaseBegins(count + 1L, block, block + GRANULE);
+            leases.begin(chunk, count + 1L, block, block + GRANULE);
             for (int id = count; id >= 1; id--) {
                 assertThat(heap.quarantinedBytes()).isEqualTo(GRANULE);
-                chunk.leaseEnds(id);
-                assertThat(heap.leaseEnded(chunk, id)).as("%d live on", id - 1).isEqualTo(id == 1);
+                assertThat(leases.end(heap, id)).as("%d live on", id - 1).isEqualTo(id == 1);
             }
         }
     }
 
-    private static void leaseAll(Allocation space, long id) {
-        space.leaseBegins(id, space.offset(), space.offset() + space.lengthBytes());
+    private void leaseAll(Allocation space, long id) {
+        leases.begin(space, id, space.offset(), space.offset() + space.lengthBytes());
     }
 
     @Example
@@ -334,7 +362,7 @@ final class NodeHeapProperties {
     void quarantinedDataDoesNotCountAsRoomForTheIndex() {
         try (Arena arena = Arena.ofConfined()) {
             int block = 4 << 10;
-            NodeMemory memory = new NodeMemory(arena.allocate((512 << 10) + 64), new Random(1));
+            NodeMemory memory = new NodeMemory(arena.allocate((512 << 10) + 64), List.of(), THREADS, new Random(1));
             NodeHeap heap = Objects.requireNonNull(NodeHeap.create(1, "heap", 64, memory, account()));
             Span index = Objects.requireNonNull(heap.allocate(HeapKind.INDEX, 256 << 10, 256 << 10));
             Span data = Objects.requireNonNull(heap.allocate(HeapKind.DATA, 256 << 10, 256 << 10));
@@ -351,7 +379,7 @@ final class NodeHeapProperties {
         try (Arena arena = Arena.ofConfined()) {
             int block = 4 << 10;
             int chunk = 256 << 10;
-            NodeMemory memory = new NodeMemory(arena.allocate(32L * chunk + 64), new Random(1));
+            NodeMemory memory = new NodeMemory(arena.allocate(32L * chunk + 64), List.of(), THREADS, new Random(1));
             NodeHeap heap = Objects.requireNonNull(NodeHeap.create(1, "heap", 64, memory, account()));
             List<Span> chunks = Stream.generate(() -> heap.allocate(HeapKind.DATA, chunk, chunk)).limit(30).toList();
             assertThat(heap.retire(chunks.stream().map(span -> new Range(span.offset(), chunk / 4)).toList())).isNull();

@@ -1,0 +1,19 @@
+package io.leasehold.lease.contract;
+
+import net.jqwik.api.PropertyDefaults;
+import net.jqwik.api.Tag;
+
+/// P1 to P14 over shared memory, with four server threads.
+@Tag("long")
+@PropertyDefaults(tries = 100)
+final class SharedMemoryThreadsLeaseProperties implements LeaseContract {
+    @Override
+    public Fabric fabric() {
+        return Fabric.SHARED_MEMORY;
+    }
+
+    @Override
+    public Setting setting() {
+        return Setting.on(fabric()).withFourThreads();
+    }
+}
