@@ -25,9 +25,10 @@ final class ProtectionCommandTest {
             assertThat(written).contains("lease/control/grant + relinquish," + subject + ",ops/s,1,")
                     .contains("lease/control/grant + relinquish, batches of 64," + subject + ",ops/s,1,");
         }
-        for (String subject : new String[] {"none", "on windows", "on regions", "by calls"}) {
+        for (String subject : new String[] {"none", "on windows", "on windows one by one", "on regions", "by calls"}) {
             assertThat(written).contains("application/serverless/thumbnail," + subject + ",ops/s,1,")
-                    .contains("application/serverless/payroll," + subject + ",ops/s,1,");
+                    .contains("application/serverless/payroll," + subject + ",ops/s,1,")
+                    .contains("application/serverless/queries," + subject + ",ops/s,1,");
         }
         assertThat(written).contains("lease/transfer/READ,bare ring,ops/s,1,").contains("lease/control/extend,lease on a region,");
     }

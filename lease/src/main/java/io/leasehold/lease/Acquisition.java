@@ -138,6 +138,11 @@ final class Acquisition {
         return future;
     }
 
+    /// See [Session#acquire(LeaseRequest)].
+    static Lease one(SessionCore core, LeaseRequest request) {
+        return one(core, OPERATION, request, acquire(core, request, false));
+    }
+
     /// Allocates the length of `request` and leases it, whatever its address is.
     static Lease allocate(SessionCore core, String hint, LeaseRequest request) {
         return one(core, "allocate", request, new AllocateLeased(hint, acquire(core, request, false)));

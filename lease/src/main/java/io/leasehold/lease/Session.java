@@ -247,7 +247,9 @@ public final class Session implements AutoCloseable {
     /// @throws OutOfBoundsException if the range is in no memory that this session may use
     /// @throws AccessDeniedException if the node's policy refuses it
     public Lease acquire(LeaseRequest request) {
-        return acquireAll(List.of(request)).getFirst();
+        try (SessionHold hold = core(request).resumable().hold()) {
+            return Acquisition.one(hold.core(), request);
+        }
     }
 
     /// As [#acquire(LeaseRequest)], for a range of `memory`. The lease never covers what took its address or its name later.

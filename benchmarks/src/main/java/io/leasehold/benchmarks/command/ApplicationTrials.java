@@ -13,9 +13,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/// The serverless applications under each protection, each with a client process of its own.
+/// The serverless applications and the queries under each protection, each with a client process of its own.
 final class ApplicationTrials {
-    private static final long NODE_MEGABYTES = 64;
+    static final String ON_WINDOWS = "on windows";
+    static final String ONE_BY_ONE = "on windows one by one";
+    private static final long NODE_MEGABYTES = 128;
 
     private record Subject(String name, NodeServer node, Path path) {
     }
@@ -23,17 +25,22 @@ final class ApplicationTrials {
     private ApplicationTrials() {
     }
 
+    static Cell cell(Application application) {
+        return Cell.of("application", "serverless", application.name().toLowerCase(Locale.ROOT));
+    }
+
     /// @param baseline the name of the subject without protection
     static List<Trial> of(RunOptions.Setup setup, String baseline, Link link) throws Exception {
         NodeServer windows = setup.resources().add(NodeServer.startForBlocks(setup.servers(), NODE_MEGABYTES));
         NodeServer regions = setup.resources().add(NodeServer.startWithRegions(setup.servers(), NODE_MEGABYTES));
         List<Trial> trials = new ArrayList<>();
-        for (Subject subject : List.of(new Subject(baseline, windows, Path.UNPROTECTED), new Subject("on windows", windows, Path.LEASED),
+        for (Subject subject : List.of(new Subject(baseline, windows, Path.UNPROTECTED), new Subject(ON_WINDOWS, windows, Path.LEASED),
+                new Subject(ONE_BY_ONE, windows, Path.LEASED_ONE_BY_ONE),
                 new Subject("on regions", regions, Path.LEASED), new Subject("by calls", windows, Path.BY_CALLS))) {
             Worker worker = setup.worker("functions-" + subject.name().replace(' ', '-'),
                     subject.node().connector(link, Protection.STRUCTURE, 0));
             for (Application application : Application.values()) {
-                trials.add(new Trial(subject.name(), Cell.of("application", "serverless", application.name().toLowerCase(Locale.ROOT)),
+                trials.add(new Trial(subject.name(), cell(application),
                         (nanos, sink) -> worker.perform(new RunApplication(application, subject.path(), nanos)).report(true, sink)));
             }
         }

@@ -41,4 +41,9 @@ public record Ratio(double median, double low, double high) {
     boolean mayBe(double bar) {
         return low < bar && bar < high;
     }
+
+    /// This ratio for each of `count` things.
+    public Ratio over(int count) {
+        return new Ratio(median / count, low / count, high / count);
+    }
 }

@@ -20,6 +20,7 @@ final class RpcEndpoint implements AutoCloseable {
     static final int SLOTS = 64;
     static final int SLOT_BYTES = 8192;
     private static final int COMPLETIONS = 4 * SLOTS;
+    private static final int SPINS_MAX = 128;
     private static final int YIELDS_MAX = 500;
     private static final Duration NAP = Duration.ofMillis(100);
 
@@ -87,7 +88,9 @@ final class RpcEndpoint implements AutoCloseable {
     ///
     /// @param idle how often in a row there was none
     void await(int idle) throws InterruptedException {
-        if (idle < YIELDS_MAX) {
+        if (idle < SPINS_MAX) {
+            Thread.onSpinWait();
+        } else if (idle < SPINS_MAX + YIELDS_MAX) {
             Thread.yield();
         } else {
             received.await(NAP);

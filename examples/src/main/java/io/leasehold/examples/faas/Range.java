@@ -4,6 +4,7 @@ import io.leasehold.lease.Lease;
 import io.leasehold.lease.LeaseRequest;
 import io.leasehold.lease.TwoSidedAccess;
 import java.lang.foreign.MemorySegment;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// Memory that a function has opened through an [Access]. The operations are those of a [Lease].
@@ -12,26 +13,30 @@ public final class Range implements AutoCloseable {
     private final @Nullable TwoSidedAccess calls;
     private final long start;
     private final long lengthBytes;
-    private final boolean ownsLease;
+    private final Consumer<Lease> release;
 
-    private Range(Lease lease, @Nullable TwoSidedAccess calls, long start, long lengthBytes, boolean ownsLease) {
+    private Range(Lease lease, @Nullable TwoSidedAccess calls, long start, long lengthBytes, Consumer<Lease> release) {
         this.lease = lease;
         this.calls = calls;
         this.start = start;
         this.lengthBytes = lengthBytes;
-        this.ownsLease = ownsLease;
+        this.release = release;
     }
 
     static Range of(Lease lease) {
-        return new Range(lease, null, 0, lease.lengthBytes(), true);
+        return of(lease, Lease::close);
+    }
+
+    static Range of(Lease lease, Consumer<Lease> release) {
+        return new Range(lease, null, 0, lease.lengthBytes(), release);
     }
 
     static Range byCalls(Lease lease) {
-        return new Range(lease, lease.twoSided(), 0, lease.lengthBytes(), true);
+        return new Range(lease, lease.twoSided(), 0, lease.lengthBytes(), Lease::close);
     }
 
     static Range within(Lease all, LeaseRequest request) {
-        return new Range(all, null, request.address().offset() - all.address().offset(), request.lengthBytes(), false);
+        return new Range(all, null, request.address().offset() - all.address().offset(), request.lengthBytes(), _ -> { });
     }
 
     public long lengthBytes() {
@@ -60,8 +65,6 @@ public final class Range implements AutoCloseable {
 
     @Override
     public void close() {
-        if (ownsLease) {
-            lease.close();
-        }
+        release.accept(lease);
     }
 }

@@ -28,7 +28,7 @@ final class Office implements AutoCloseable {
         node = MemoryNode.start(options.withDevice(options.device().withAddress("127.0.0.1", 0)));
         try {
             session = connect(owner);
-            hiring = new Hiring(session, Access.leased(session));
+            hiring = new Hiring(session, Access.leasedTogether(session));
         } catch (RuntimeException e) {
             node.close();
             throw e;
@@ -50,7 +50,8 @@ final class Office implements AutoCloseable {
 
     /// Runs each function with its own rights, and returns the response.
     String hire(Employee employee) {
-        return hiring.hire(employee, step -> withRightsOf(step, function -> step.run(hiring.seenThrough(Access.leased(function)))));
+        return hiring.hire(employee,
+                step -> withRightsOf(step, function -> step.run(hiring.seenThrough(Access.leasedTogether(function)))));
     }
 
     void withRightsOf(Step step, Consumer<Session> function) {

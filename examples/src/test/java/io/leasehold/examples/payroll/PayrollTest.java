@@ -69,7 +69,11 @@ final class PayrollTest {
             switch (right) {
                 case READ -> memory.read(area);
                 case WRITE -> memory.write(area, 0, new byte[1]);
-                case ATOMIC -> memory.increment(area);
+                case ATOMIC -> {
+                    try (Workspace.Opened opened = memory.open(Workspace.Use.toIncrement(area))) {
+                        opened.increment(area);
+                    }
+                }
             }
             return true;
         } catch (AccessDeniedException _) {
@@ -89,6 +93,11 @@ final class PayrollTest {
                     .endsWith("512 on its payroll, at 11 on average");
             assertThat(new Hiring(session, Access.leased(session)).hire(new Employee("c", 1, 522)))
                     .endsWith("512 on its payroll, at 12 on average");
+            Hiring together = new Hiring(session, Access.leasedTogether(session));
+            long before = node.report().activity().grants();
+            assertThat(together.hire(new Employee("d", 1, 522))).endsWith("512 on its payroll, at 13 on average");
+            assertThat(node.report().activity().grants() - before).as("a lease for each operation").isEqualTo(15);
+            assertThat(session.counts().leases()).as("kept for the next invocation").isZero();
         }
     }
 }

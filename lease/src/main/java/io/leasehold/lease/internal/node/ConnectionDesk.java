@@ -108,7 +108,7 @@ final class ConnectionDesk {
             return;
         }
         try {
-            fabric.accept(request, device, connection.queuePair(), calls.features());
+            fabric.acceptControl(request, device, connection.queuePair(), calls.features());
         } catch (RdmaException e) {
             LOG.log(Level.DEBUG, "a client gave up while its control queue pair was connected", e);
             loop.tell(() -> drop(connection));

@@ -41,9 +41,10 @@ public final class RingInput {
     private long at;
     private long limit;
     private long payloadAddress;
-    // Where the second cache line of the next frame begins, if it is as long as the last: a hint. To ask for that line when the first has
+    // Where the second cache line of the next frame begins, if one of the last two had one: a hint. To ask for that line when the first has
     // come is to wait twice; so whoever looks has both come.
     private int reach;
+    private boolean wasLong;
     @SuppressWarnings("unused")
     private long touched;
 
@@ -96,7 +97,9 @@ public final class RingInput {
         }
         limit = at + length;
         if (length > 0) {
-            reach = length > NativeMemory.CACHE_LINE_BYTES ? NativeMemory.CACHE_LINE_BYTES : 0;
+            boolean isLong = length > NativeMemory.CACHE_LINE_BYTES;
+            reach = isLong || wasLong ? NativeMemory.CACHE_LINE_BYTES : 0;
+            wasLong = isLong;
         }
     }
 

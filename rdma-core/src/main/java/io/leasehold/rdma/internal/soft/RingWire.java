@@ -51,6 +51,9 @@ final class RingWire implements RemoteWire {
     /// How long a peer may leave everything lying at least.
     private static final long SILENCE_MIN_NANOS = 3_000_000_000L;
     private static final long TICK_MAX_NANOS = 1_000_000_000L;
+    /// A held acknowledgement goes out after so many passes over the input, or so much time.
+    private static final int HELD_PASSES_MAX = 8;
+    private static final long HOLD_NANOS = 200_000;
     /// For how long a crew's leader polls a silent ring.
     private static final long FOLLOW_NANOS = 4_000_000;
 
@@ -65,18 +68,21 @@ final class RingWire implements RemoteWire {
     private final WireLifeCycle life;
     private final long responseNanos;
     private final long tickNanos;
-    private final BooleanSupplier mayRest = this::mayRest;
+    private final BooleanSupplier maySleep = () -> mayRest() && !isHolding();
     private final @Nullable RingCrew crew;
 
     // Under the send lock.
     private boolean mapped = true;
     // The queue pair has failed: nothing that comes in counts any more, until whoever failed it ends this wire.
     private boolean deaf;
+    private int heldPasses;
 
     // Written under the send lock, read by anybody as a hint.
     private volatile boolean cramped;
+    private volatile boolean holdsAcknowledgement;
     // Written by pollers, who may overwrite each other's: a hint.
     private int looks;
+    private boolean hasMessage;
 
     // What others leave to the thread.
     private volatile @Nullable String gone;
@@ -96,6 +102,8 @@ final class RingWire implements RemoteWire {
     private long patienceNanos = PATIENCE_MIN_NANOS;
     private long busyNanos;
     private long checkedNanos;
+    /// When it last found no acknowledgement held.
+    private long unheldNanos;
     private long nowNanos;
     private long distrustNanos;
     private long seenTaken = -1;
@@ -152,7 +160,7 @@ final class RingWire implements RemoteWire {
             output.publish();
         }
         life.publishInFlight();
-        boolean nowCramped = requester.isCramped() || responder.isCramped();
+        boolean nowCramped = requester.isCramped() || (responder.isCramped() && !holdsAcknowledgement);
         if (cramped != nowCramped) {
             cramped = nowCramped;
             wakeThread();
@@ -182,6 +190,11 @@ final class RingWire implements RemoteWire {
             looks++;
         } else if (!napping) {
             // While the thread naps, only a poller can take in a SEND that responds to one which is already acknowledged.
+            return false;
+        }
+        if (hasMessage) {
+            // The caller empties the queue before it uses the message, and this look would wait for a cache line of the peer's.
+            hasMessage = false;
             return false;
         }
         // Without the lock: who looks often must not be in the way of who posts.
@@ -335,6 +348,7 @@ final class RingWire implements RemoteWire {
         try {
             if (mapped) {
                 if (!life.hasFailure()) {
+                    putHeldAcknowledgement();
                     output.publish();
                 }
                 mapped = false;
@@ -360,6 +374,7 @@ final class RingWire implements RemoteWire {
         if (comes || hasLed) {
             busyNanos = nowNanos;
         }
+        acknowledgeIfDue(nowNanos);
         // A poller that met a failure has left the rest in the ring.
         if (life.hasEffects() || !comes && life.isNotificationDue()) {
             life.runDeferred();
@@ -481,12 +496,13 @@ final class RingWire implements RemoteWire {
 
     private void sleep() {
         resign();
+        releaseAcknowledgement();
         long nanos = tickNanos;
         if (requester.isNotReady()) {
             nanos = Math.clamp(requester.notReadyNanos() + own.receiverNotReadyNanos() - nowNanos, 1, tickNanos);
         }
         asleep = true;
-        input.sleep(nanos, mayRest);
+        input.sleep(nanos, maySleep);
         asleep = false;
         nowNanos = NicClock.nanos();
         busyNanos = nowNanos;
@@ -533,6 +549,7 @@ final class RingWire implements RemoteWire {
 
     /// Handles the input of a follower on its leader's thread, and returns whether there was any.
     boolean serveForOwnThread(long atNanos) {
+        acknowledgeIfDue(atNanos);
         if (!hasInput()) {
             return false;
         }
@@ -586,17 +603,62 @@ final class RingWire implements RemoteWire {
                 while (left == NOTHING && input.next()) {
                     left = frame();
                 }
-                responder.acknowledge();
+                acknowledge(left);
                 // What was asked for is done, and the peer waits; to leave the keys and the gate takes a while.
                 output.show();
                 input.giveBack();
-            } while (left == NOTHING && (all || requester.isWaiting()) && input.taken() < end && !input.isEmpty());
+                // Somebody waits to handle a request or a response.
+                hasMessage = own.holdsAcknowledgements && responder.takeHasReceived();
+            } while (left == NOTHING && !hasMessage && (all || requester.isWaiting()) && input.taken() < end && !input.isEmpty());
         } finally {
             requester.rest();
             responder.rest();
             input.giveBack();
         }
         return left;
+    }
+
+    /// Acknowledges what was done, unless that may wait: each frame is another cache line for both cores to wait for.
+    private void acknowledge(int left) {
+        boolean holds = own.holdsAcknowledgements && left == NOTHING && responder.isCramped() && ++heldPasses < HELD_PASSES_MAX;
+        if (!holds) {
+            heldPasses = 0;
+            responder.acknowledge();
+        }
+        if (holds != holdsAcknowledgement) {
+            holdsAcknowledgement = holds;
+        }
+    }
+
+    private boolean isHolding() {
+        return holdsAcknowledgement;
+    }
+
+    private void acknowledgeIfDue(long atNanos) {
+        if (!holdsAcknowledgement || atNanos - unheldNanos > HOLD_NANOS) {
+            unheldNanos = atNanos;
+            releaseAcknowledgement();
+        }
+    }
+
+    private void releaseAcknowledgement() {
+        if (holdsAcknowledgement) {
+            own.sendLock().lock();
+            try {
+                putHeldAcknowledgement();
+                publish();
+            } finally {
+                own.sendLock().unlock();
+            }
+        }
+    }
+
+    private void putHeldAcknowledgement() {
+        if (holdsAcknowledgement) {
+            holdsAcknowledgement = false;
+            heldPasses = 0;
+            responder.acknowledge();
+        }
     }
 
     private int frame() throws IOException {

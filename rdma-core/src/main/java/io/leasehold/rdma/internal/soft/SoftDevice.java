@@ -495,6 +495,11 @@ final class SoftDevice implements RdmaDevice, SoftwareDevice {
     }
 
     @Override
+    public void holdAcknowledgements(QueuePair queuePair) {
+        ownQueuePair(queuePair).queues().holdsAcknowledgements = true;
+    }
+
+    @Override
     public void pingRarely(QueuePair queuePair) {
         ownQueuePair(queuePair).queues().pingsRarely = true;
     }

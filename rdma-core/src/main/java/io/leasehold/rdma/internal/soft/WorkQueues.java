@@ -28,6 +28,7 @@ public final class WorkQueues {
     /// The queue pairs of a group share a thread; negative if this one does not.
     volatile int threadGroup = -1;
     volatile boolean pingsRarely;
+    volatile boolean holdsAcknowledgements;
 
     private final SoftDevice device;
     private final SoftProtectionDomain domain;

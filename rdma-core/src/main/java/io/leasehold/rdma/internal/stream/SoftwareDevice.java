@@ -17,6 +17,10 @@ public interface SoftwareDevice {
     /// must not be connected yet, and the handlers of its completion queues must not block.
     void shareThread(QueuePair queuePair, int group);
 
+    /// Lets the queue pair acknowledge up to 8 SENDs over shared memory together, less than a millisecond late. This suits
+    /// requests and responses, whose senders do not wait for completions.
+    void holdAcknowledgements(QueuePair queuePair);
+
     /// Has a queue pair's TCP connection put up with half a minute of silence, because heartbeats on another one show that the peer lives.
     /// Requests time out as before. It must not be connected yet.
     void pingRarely(QueuePair queuePair);

@@ -156,6 +156,9 @@ public final class Connector implements ControlLine.Source, AutoCloseable {
         byte[] offer = connect(queuePair, () -> {
             queuePair.toInit();
             line.postReceives();
+            if (device instanceof SoftwareDevice software) {
+                software.holdAcknowledgements(queuePair);
+            }
         }, new ConnectionHello(Role.CONTROL, 0, session), deadlineNanos);
         features = Feature.decode(offer);
         link = queuePair.link().orElse(null);

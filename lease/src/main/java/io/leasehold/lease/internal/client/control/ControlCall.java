@@ -49,6 +49,8 @@ public final class ControlCall {
     /// The client's clock just before it was first sent, and when the reply was taken; only if it [#exchangesClocks].
     public long sentNanos;
     public long receivedNanos;
+    /// Whether it has waited for a place or a connection.
+    boolean isLate;
     /// Nobody waits for it any more.
     boolean abandoned;
 
@@ -98,7 +100,7 @@ public final class ControlCall {
 
     /// What to send now: patience that was spent waiting for a place is not asked for again.
     Request toSend() {
-        long patience = patienceNanos();
+        long patience = isLate ? patienceNanos() : 0;
         if (patience <= 0) {
             return request;
         }

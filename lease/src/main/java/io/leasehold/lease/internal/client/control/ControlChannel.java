@@ -21,6 +21,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BiConsumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Requests and replies between a session and its node, over one control queue pair at a time.
@@ -34,6 +35,8 @@ import org.jspecify.annotations.Nullable;
 /// uses. Who lets the lock go takes them.
 public final class ControlChannel {
     private static final System.Logger LOG = System.getLogger(ControlChannel.class.getName());
+
+    private static final int POLLS = 8;
 
     private final LongAdder exchanges = new LongAdder();
     private final SessionState state;
@@ -54,6 +57,7 @@ public final class ControlChannel {
     private boolean closed;
 
     private final ControlLine.Source source;
+    private Supplier<@Nullable ControlCall> riders = () -> null;
     private Runnable onBroken = () -> { };
     private Runnable onEnded = () -> { };
     private BiConsumer<Request, Reply> onUnwanted = (_, _) -> { };
@@ -72,6 +76,11 @@ public final class ControlChannel {
         onBroken = broken;
         onEnded = ended;
         onUnwanted = unwanted;
+    }
+
+    /// Has each doorbell begin with the request that `source` gives, if any. It runs under the channel's lock.
+    public void takeRidersFrom(Supplier<@Nullable ControlCall> source) {
+        riders = source;
     }
 
     /// For a channel that rejoins the session of another one: the node would take a used id for a repeated request.
@@ -146,9 +155,13 @@ public final class ControlChannel {
 
     /// Sends a request that nobody waits for. Whatever has ended by now is told on another thread: the callers are timers.
     public void send(String operation, Request request, long deadlineNanos, BiConsumer<ControlCall, Object> onEnd) {
+        send(new ControlCall(operation, request, deadlineNanos, onEnd));
+    }
+
+    void send(ControlCall call) {
         lock.lock();
         try {
-            begin(List.of(new ControlCall(operation, request, deadlineNanos, onEnd)));
+            begin(List.of(call));
         } finally {
             lock.unlock();
             deliver();
@@ -182,8 +195,19 @@ public final class ControlChannel {
         return call.hasEnded();
     }
 
+    /// Polls several times for one reading of the caller's clock.
     private boolean poll(ControlCall call) {
-        deliver();
+        if (!call.hasEnded() && !lock.isHeldByCurrentThread() && draining.compareAndSet(0, 1)) {
+            for (int i = 0; i < POLLS && !call.hasEnded(); i++) {
+                if (source.completions().poll(completion)) {
+                    complete(completion);
+                } else {
+                    Thread.onSpinWait();
+                }
+            }
+            drainAll();
+            callbacks.runApart();
+        }
         return call.hasEnded();
     }
 
@@ -211,12 +235,19 @@ public final class ControlChannel {
             calls.forEach(call -> call.end(state.exception(call.operation()), callbacks));
             return;
         }
+        ControlCall rider = riders.get();
+        if (rider != null) {
+            places.add(rider);
+        }
         for (ControlCall call : calls) {
             places.add(call);
         }
         ControlLine now = line;
         if (now != null && ready) {
             fill(now);
+        }
+        for (ControlCall call : calls) {
+            call.isLate = true;
         }
     }
 
@@ -374,6 +405,10 @@ public final class ControlChannel {
         if (lock.isHeldByCurrentThread() || draining.getAndIncrement() != 0) {
             return;
         }
+        drainAll();
+    }
+
+    private void drainAll() {
         int seen;
         do {
             seen = draining.get();

@@ -20,9 +20,10 @@ import io.leasehold.lease.internal.protocol.ControlMessage.SweepEnd;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
-/// Leases that are to be relinquished without anybody waiting: gathered for a moment, then told in one message. And memory that
-/// was allocated for nobody, which goes back at once.
+/// Leases that are to be relinquished without anybody waiting: they travel with the session's next request, or on their own
+/// after a moment. And memory that was allocated for nobody, which goes back at once.
 public final class Departures {
     private static final int GATHERED_MAX = 64;
     private static final long GATHERING_NANOS = 1_000_000;
@@ -31,6 +32,9 @@ public final class Departures {
     private final LongSupplier deadline;
     // Guarded by this.
     private List<Long> leaving = new ArrayList<>();
+    private boolean hasTimer;
+    /// Spares a request the monitor while nothing is gathered.
+    private volatile boolean hasLeaving;
 
     public Departures(ControlChannel control, LongSupplier deadline) {
         this.control = control;
@@ -39,18 +43,50 @@ public final class Departures {
 
     /// Has `lease` relinquished soon.
     public void add(long lease) {
-        boolean first;
-        boolean full;
+        List<Long> full = List.of();
+        boolean setsTimer;
         synchronized (this) {
             leaving.add(lease);
-            first = leaving.size() == 1;
-            full = leaving.size() >= GATHERED_MAX;
+            if (leaving.size() == 1) {
+                hasLeaving = true;
+            } else if (leaving.size() == GATHERED_MAX) {
+                full = takeAll();
+            }
+            setsTimer = !hasTimer;
+            hasTimer = true;
         }
-        if (full) {
-            flush();
-        } else if (first) {
-            SessionTimer.after(GATHERING_NANOS, this::flush);
+        send(full);
+        if (setsTimer) {
+            SessionTimer.after(GATHERING_NANOS, this::timeOver);
         }
+    }
+
+    private void timeOver() {
+        synchronized (this) {
+            hasTimer = false;
+        }
+        flush();
+    }
+
+    /// The request that is to go before the one that the caller sends, if any lease is waiting for that.
+    public @Nullable ControlCall takeRider() {
+        if (!hasLeaving) {
+            return null;
+        }
+        List<Long> leases = takeAll();
+        return leases.isEmpty() ? null : callFor(leases);
+    }
+
+    private synchronized List<Long> takeAll() {
+        List<Long> gathered = leaving;
+        leaving = new ArrayList<>();
+        hasLeaving = false;
+        return gathered;
+    }
+
+    /// If it is not answered, or refused, the leases end at their deadlines.
+    private ControlCall callFor(List<Long> leases) {
+        return new ControlCall("relinquish", new Relinquish(leases), deadline.getAsLong(), null);
     }
 
     /// Gives back what `reply` brought to a request that nobody waits for any more.
@@ -79,14 +115,12 @@ public final class Departures {
 
     /// Sends what has been gathered.
     public void flush() {
-        List<Long> gathered;
-        synchronized (this) {
-            gathered = leaving;
-            leaving = new ArrayList<>();
-        }
-        if (!gathered.isEmpty()) {
-            // Not answered or refused: the leases end at their deadlines.
-            control.send("relinquish", new Relinquish(gathered), deadline.getAsLong(), (_, _) -> { });
+        send(takeAll());
+    }
+
+    private void send(List<Long> leases) {
+        if (!leases.isEmpty()) {
+            control.send(callFor(leases));
         }
     }
 }

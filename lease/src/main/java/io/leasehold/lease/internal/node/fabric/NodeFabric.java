@@ -174,12 +174,20 @@ public final class NodeFabric implements AutoCloseable {
         return device instanceof SoftwareDevice;
     }
 
-    /// Accepts a control or data queue pair. One thread of a software device serves all those of a part.
+    /// Accepts a queue pair. One thread of a software device serves all those of a part.
     public void accept(ConnectionRequest request, FabricPart part, QueuePair queuePair, byte[] privateData) {
         if (device instanceof SoftwareDevice software) {
             software.shareThread(queuePair, part.thread());
         }
         request.accept(queuePair, privateData);
+    }
+
+    /// As [#accept], for a control queue pair.
+    public void acceptControl(ConnectionRequest request, FabricPart part, QueuePair queuePair, byte[] privateData) {
+        if (device instanceof SoftwareDevice software) {
+            software.holdAcknowledgements(queuePair);
+        }
+        accept(request, part, queuePair, privateData);
     }
 
     /// The atomics for threads other than the control thread, which makes them on the first call.
