@@ -7,6 +7,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Acquire;
 import io.leasehold.lease.internal.protocol.ControlMessage.AcquireAll;
 import io.leasehold.lease.internal.protocol.ControlMessage.AcquireIn;
 import io.leasehold.lease.internal.protocol.ControlMessage.AllocateLeased;
+import io.leasehold.lease.internal.protocol.ControlMessage.Exchange;
 import io.leasehold.lease.internal.protocol.ControlMessage.Failed;
 import io.leasehold.lease.internal.protocol.ControlMessage.Granted;
 import io.leasehold.lease.internal.protocol.ControlMessage.GrantedAll;
@@ -15,6 +16,8 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Range;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reply;
 import io.leasehold.lease.internal.protocol.ControlMessage.Request;
 import io.leasehold.lease.internal.protocol.ControlMessage.Upgrade;
+import io.leasehold.lease.internal.protocol.ControlMessage.Wish;
+import io.leasehold.lease.internal.protocol.Feature;
 import io.leasehold.lease.internal.time.SystemClock;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -24,7 +27,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntFunction;
 
-/// Leases that a session asks a node for with one message: as many as are alike in all but their ranges.
+/// Leases that a session asks a node for with one message: as many as have the same times, and at an older node the same rights and mode.
 final class Acquisition {
     /// What deadlines count in, unless a lease may live so long that 31 bits of it are too few.
     private static final long UNIT_NANOS = 1_000;
@@ -45,6 +48,13 @@ final class Acquisition {
     ///
     /// @param allocation the id of the heap or named memory in which the node must find the ranges, if any
     static List<Lease> all(SessionNodes nodes, List<LeaseRequest> requests, boolean wholeChunk, OptionalLong allocation) {
+        if (!requests.isEmpty()) {
+            try (SessionHold hold = nodes.at(requests.getFirst().address().node()).resumable().hold()) {
+                if (togetherUntil(hold.core(), requests, 0) == requests.size()) {
+                    return of(hold.core(), requests, wholeChunk, allocation).perform();
+                }
+            }
+        }
         List<SessionHold> holds = new ArrayList<>();
         try {
             return all(node -> {
@@ -61,8 +71,9 @@ final class Acquisition {
         List<Acquisition> parts = new ArrayList<>();
         Map<SessionCore, List<ControlCall>> byNode = new LinkedHashMap<>();
         for (int from = 0; from < requests.size();) {
-            int to = alikeUntil(requests, from);
-            Acquisition part = of(held.apply(requests.get(from).address().node()), requests.subList(from, to), wholeChunk, allocation);
+            SessionCore target = held.apply(requests.get(from).address().node());
+            int to = togetherUntil(target, requests, from);
+            Acquisition part = of(target, requests.subList(from, to), wholeChunk, allocation);
             parts.add(part);
             byNode.computeIfAbsent(part.core, _ -> new ArrayList<>()).add(part.call);
             from = to;
@@ -95,10 +106,12 @@ final class Acquisition {
         byNode.forEach(SessionCore::relinquish);
     }
 
-    private static int alikeUntil(List<LeaseRequest> requests, int from) {
+    private static int togetherUntil(SessionCore core, List<LeaseRequest> requests, int from) {
         int end = Math.min(requests.size(), from + ControlCodec.GRANTS_MAX);
         int to = from + 1;
-        while (to < end && requests.get(to).isAlike(requests.get(from))) {
+        LeaseRequest first = requests.get(from);
+        boolean mixes = core.offers(Feature.EXCHANGE);
+        while (to < end && (mixes ? requests.get(to).hasNodeAndTimesOf(first) : requests.get(to).isAlike(first))) {
             to++;
         }
         return to;
@@ -106,7 +119,7 @@ final class Acquisition {
 
     /// Leases that somebody waits for.
     ///
-    /// @param requests alike, and at most [ControlCodec#GRANTS_MAX]
+    /// @param requests that fit one message, which are at most [ControlCodec#GRANTS_MAX]
     /// @param wholeChunk whether each grows to the chunk of the heap that it lies in
     private static Acquisition of(SessionCore core, List<LeaseRequest> requests, boolean wholeChunk, OptionalLong allocation) {
         core.state().requireOpen(OPERATION);
@@ -157,10 +170,14 @@ final class Acquisition {
     private static Lease one(SessionCore core, String operation, LeaseRequest request, Request message) {
         core.state().requireOpen(operation);
         ControlCall call = ControlCall.within(timeout(core, request), operation, message, null);
+        return new Acquisition(core, List.of(request), call).perform().getFirst();
+    }
+
+    private List<Lease> perform() {
         core.control().start(List.of(call));
-        List<Lease> leases = new ArrayList<>(1);
-        new Acquisition(core, List.of(request), call).await(leases);
-        return leases.getFirst();
+        List<Lease> leases = new ArrayList<>(requests.size());
+        await(leases);
+        return leases;
     }
 
     private static Acquire acquire(SessionCore core, LeaseRequest first, boolean wholeChunk) {
@@ -180,9 +197,20 @@ final class Acquisition {
         }
         List<Range> others = new ArrayList<>(requests.size() - 1);
         for (int i = 1; i < requests.size(); i++) {
+            if (!requests.get(i).isAlike(requests.getFirst())) {
+                return new Exchange(List.of(), allocation.orElse(0), acquire, wishes(requests));
+            }
             others.add(new Range(requests.get(i).address().offset(), requests.get(i).lengthBytes()));
         }
         return allocation.isPresent() ? new AcquireIn(allocation.getAsLong(), acquire, others) : new AcquireAll(acquire, others);
+    }
+
+    private static List<Wish> wishes(List<LeaseRequest> requests) {
+        List<Wish> others = new ArrayList<>(requests.size() - 1);
+        for (LeaseRequest other : requests.subList(1, requests.size())) {
+            others.add(new Wish(other.address().offset(), other.lengthBytes(), AccessBits.mask(other.rights()), other.mode()));
+        }
+        return others;
     }
 
     private static long timeout(SessionCore core, LeaseRequest request) {

@@ -70,7 +70,11 @@ public record LeaseRequest(RemoteAddress address, long lengthBytes, Set<AccessRi
 
     /// Whether nothing but the range differs, at the same node.
     boolean isAlike(LeaseRequest other) {
-        return address.node() == other.address.node() && mode == other.mode && autoExtend == other.autoExtend && rights.equals(other.rights)
-                && term.equals(other.term) && maxLife.equals(other.maxLife) && patience.equals(other.patience);
+        return mode == other.mode && rights.equals(other.rights) && hasNodeAndTimesOf(other);
+    }
+
+    boolean hasNodeAndTimesOf(LeaseRequest other) {
+        return address.node() == other.address.node() && term.equals(other.term) && maxLife.equals(other.maxLife)
+                && patience.equals(other.patience);
     }
 }

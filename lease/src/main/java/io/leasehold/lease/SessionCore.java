@@ -118,7 +118,7 @@ final class SessionCore {
         batches = new BatchPool(connector, path, state, options.depth());
         leases = new LeaseTable(this);
         departures = new Departures(control, this::deadline);
-        control.takeRidersFrom(departures::takeRider);
+        control.takeRidersFrom(departures::takeRiders);
         notices = new HeapNotices(control, this::deadline);
         recovery = new Recovery(this, connector, control, path, state, options.spareQueuePairs() + 1, timeoutNanos);
         reconnection = new Reconnection(this, control, state, timeoutNanos);

@@ -40,6 +40,8 @@ public final class LeaseDecoders {
                         new ControlMessage.Relinquish(List.of(1L, 2L)), new ControlMessage.OpenNamed("name", 64, true),
                         new ControlMessage.Retire(3, List.of(new ControlMessage.Range(64, 64))),
                         new ControlMessage.Keys(1, 2, 1, 0, List.of(new ControlMessage.LeaseKey(1, 2))),
+                        new ControlMessage.Exchange(List.of(1L), 2, new ControlMessage.Acquire(0, 64, 4, LeaseMode.SHARED, 1, 1, 1, 0, false),
+                                List.of(new ControlMessage.Wish(64, 64, 2, LeaseMode.EXCLUSIVE))),
                         new ControlMessage.AllocatePooled("pages", 64), new ControlMessage.Upgrade(1, 7, LeaseMode.EXCLUSIVE, 1000, 0),
                         new ControlMessage.AllocateLeased("", new ControlMessage.Acquire(0, 64, 7, LeaseMode.SHARED, 1, 1, 1, 0, false)),
                         new ControlMessage.ListNames(5), new ControlMessage.Names(List.of(new NameEntry(Kind.HEAP, "map", 64),

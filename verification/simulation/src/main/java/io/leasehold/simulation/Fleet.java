@@ -4,6 +4,7 @@ import io.leasehold.lease.Cluster;
 import io.leasehold.lease.Membership;
 import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NodeOptions;
+import io.leasehold.lease.NodeSettings;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.rdma.Hostility;
@@ -66,7 +67,7 @@ final class Fleet {
             long delayNanos = random.nextLong(Membership.PERIOD.toNanos());
             starting.add(host.start(() -> {
                 LockSupport.parkNanos(delayNanos);
-                MemoryNode node = MemoryNode.start(host.device(), options);
+                MemoryNode node = MemoryNode.start(host.device(), options, NodeSettings.builder().threads(1).build());
                 node.join(host.registry(), Membership.PERIOD);
                 return new Node(host, node);
             }));

@@ -1,10 +1,12 @@
 package io.leasehold.simulation;
 
+import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NodeCounts;
 import io.leasehold.lease.NodeOptions;
+import io.leasehold.lease.NodeSettings;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
@@ -45,10 +47,19 @@ final class Stage {
     private final List<Client> clients = new ArrayList<>();
     private final Conditions conditions;
     private final NodeOptions options;
+    /// Nine seeds in ten have two to four server threads.
+    private final NodeSettings settings;
     private SimulatedDevice device;
     private MemoryNode node;
     private long operations;
     private int runs = 1;
+
+    private record Policy(boolean isConcurrent) implements AccessPolicy {
+        @Override
+        public boolean allows(String principal, Target target, Set<AccessRight> rights) {
+            return !principal.startsWith(READER) || rights.equals(Set.of(AccessRight.READ));
+        }
+    }
 
     /// @param operationsMax how many operations the clients begin, together; what befalls them ends then, too
     Stage(Simulation simulation, long seed, long operationsMax, Conditions conditions) {
@@ -59,7 +70,8 @@ final class Stage {
         history = new History(simulation::elapsedNanos);
         options = NodeOptions.ofMemory(conditions.memoryBytes()).withLimits(16, conditions.leasesMax(), conditions.leasesMax() / 2)
                 .withTerms(Duration.ofSeconds(60), SESSION_TERM)
-                .withPolicy((principal, _, rights) -> !principal.startsWith(READER) || rights.equals(Set.of(AccessRight.READ)));
+                .withPolicy(new Policy(Math.floorMod(seed, 7) != 0));
+        settings = NodeSettings.builder().threads(Math.floorMod(seed, 10) == 0 ? 1 : 2 + Math.floorMod(seed, 3)).build();
         Hostility hostility = conditions.hostility(chance);
         SimulatedProcess process = simulation.process("node", chance.nextLong(1_000_000_000), 0);
         device = SimulatedDevice.open(simulation, process, conditions.leasesMax() + WINDOWS_SPARE, hostility);
@@ -68,7 +80,7 @@ final class Stage {
 
     private MemoryNode started(SimulatedProcess process) {
         MemoryNode[] made = new MemoryNode[1];
-        process.start("start", () -> made[0] = MemoryNode.start(device, options));
+        process.start("start", () -> made[0] = MemoryNode.start(device, options, settings));
         await("the node to start", () -> made[0] != null);
         return made[0];
     }

@@ -25,19 +25,20 @@ final class LeaseDesk {
     }
 
     boolean needsControlThread(LeaseMessage asked) {
-        return !asked.isRelinquish && rules.changesHeap(asked);
+        return rules.changesHeap(asked);
     }
 
     /// Serves a request that the session has not sent before.
     void serve(NodeSession session, LeaseMessage asked, long nowNanos) {
         Partition partition = session.partition;
-        if (asked.isRelinquish) {
+        if (asked.count() == 0) {
             partition.releases.relinquish(session, asked);
             return;
         }
+        partition.releases.endUnanswered(session, asked);
         try {
             // A release that travels with the request must have made room for it.
-            if (!session.account.mayAddLeases(asked.count())) {
+            if (partition.leases.hasEnding() && !partition.leases.hasRoomFor(session, asked.count())) {
                 partition.commit.run();
             }
             checkMoreLeases(session, asked.count());
@@ -71,7 +72,7 @@ final class LeaseDesk {
             rules.checkNew(session, asked);
             Allocation space = allocations.allocatePending(session, hint, asked.lengthBytes(0));
             try {
-                rules.add(wanted, space, space.offset(), space.lengthBytes(), wanted.termsOf(asked, asked.access));
+                rules.add(wanted, space, space.offset(), space.lengthBytes(), wanted.termsOf(asked, asked.access(0), asked.mode(0)));
             } catch (RefusedException e) {
                 allocations.settle(session, space, false);
                 throw e;

@@ -60,13 +60,14 @@ final class LeaseRules {
         for (int i = 0; i < asked.count(); i++) {
             long offset = asked.offset(i);
             long lengthBytes = asked.lengthBytes(i);
-            checkForm(asked, offset, lengthBytes);
-            if (space == null || terms == null || !space.covers(offset, lengthBytes)) {
-                Allocation previous = space;
+            checkForm(asked, i);
+            boolean isAlike = i > 0 && asked.access(i) == asked.access(i - 1) && asked.mode(i) == asked.mode(i - 1);
+            if (space == null || terms == null || !isAlike || !space.covers(offset, lengthBytes)) {
                 space = spaceOf(session, asked, offset, lengthBytes);
+                checkHeapRule(space, asked.access(i), asked.mode(i));
                 // The chunks of one heap are one target to the policy.
-                if (previous == null || terms == null || !asked.namesAllocation) {
-                    terms = wanted.termsOf(asked, permittedAccess(session, asked, space));
+                if (terms == null || !isAlike || !asked.namesAllocation) {
+                    terms = wanted.termsOf(asked, permittedAccess(session, asked, i, space), asked.mode(i));
                 }
             }
             if (asked.wholeChunk) {
@@ -77,9 +78,10 @@ final class LeaseRules {
         }
     }
 
-    private int permittedAccess(NodeSession session, LeaseMessage asked, Allocation space) throws RefusedException {
-        int access = asked.namesAllocation ? asked.access : permissions.narrowForOldReader(session, space, asked);
-        permissions.checkMayLease(session, space.target(), access, asked.mode);
+    private int permittedAccess(NodeSession session, LeaseMessage asked, int index, Allocation space) throws RefusedException {
+        int access = asked.namesAllocation ? asked.access(index)
+                : permissions.narrowForOldReader(session, space, asked.access(index), asked.mode(index), asked.wholeChunk);
+        permissions.checkMayLease(session, space.target(), access, asked.mode(index));
         NodeHeap heap = space.use().heap();
         if (heap != null && !asked.namesAllocation) {
             heap.users().addUnregistered(session.id, false);
@@ -101,8 +103,8 @@ final class LeaseRules {
         if (asked.offset(0) != 0 || asked.wholeChunk) {
             throw bad("the lease of an allocation covers exactly that allocation");
         }
-        checkForm(asked, 0, asked.lengthBytes(0));
-        permissions.checkMayLease(session, new Use.OfSession(session.id).target(), asked.access, asked.mode);
+        checkForm(asked, 0);
+        permissions.checkMayLease(session, new Use.OfSession(session.id).target(), asked.access(0), asked.mode(0));
     }
 
     /// Adds the lease that `upgrade` asks for to `wanted`, if the session may have it. The rules are those for any lease.
@@ -135,7 +137,6 @@ final class LeaseRules {
         if (asked.wholeChunk && space.use().heap() == null) {
             throw new RefusedException(Reason.OUT_OF_BOUNDS, "offset " + offset + " lies in no heap");
         }
-        checkHeapRule(space, asked.access, asked.mode);
         return space;
     }
 
@@ -149,11 +150,13 @@ final class LeaseRules {
                 : new RefusedException(Reason.NO_SUCH_NAME, "allocation " + allocation + " does not exist any more");
     }
 
-    private static void checkForm(LeaseMessage asked, long offset, long lengthBytes) throws RefusedException {
+    private static void checkForm(LeaseMessage asked, int index) throws RefusedException {
+        long offset = asked.offset(index);
+        long lengthBytes = asked.lengthBytes(index);
         if (offset < 0 || (lengthBytes < 1 && !asked.wholeChunk)) {
             throw bad("range " + offset + " of " + lengthBytes + " bytes is none");
         }
-        checkTerms(asked.access, asked.unitNanos, asked.units, asked.maxLifeNanos, asked.patienceNanos);
+        checkTerms(asked.access(index), asked.unitNanos, asked.units, asked.maxLifeNanos, asked.patienceNanos);
     }
 
     private static void checkTerms(int access, long unitNanos, int units, long lifeNanos, long patienceNanos) throws RefusedException {

@@ -24,6 +24,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeap;
 import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeapById;
 import io.leasehold.lease.internal.protocol.ControlMessage.Done;
 import io.leasehold.lease.internal.protocol.ControlMessage.EndSweep;
+import io.leasehold.lease.internal.protocol.ControlMessage.Exchange;
 import io.leasehold.lease.internal.protocol.ControlMessage.Free;
 import io.leasehold.lease.internal.protocol.ControlMessage.FreeNamed;
 import io.leasehold.lease.internal.protocol.ControlMessage.Goodbye;
@@ -35,7 +36,6 @@ import io.leasehold.lease.internal.protocol.ControlMessage.MoreKeys;
 import io.leasehold.lease.internal.protocol.ControlMessage.OpenHeap;
 import io.leasehold.lease.internal.protocol.ControlMessage.OpenNamed;
 import io.leasehold.lease.internal.protocol.ControlMessage.PollNotices;
-import io.leasehold.lease.internal.protocol.ControlMessage.Range;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
 import io.leasehold.lease.internal.protocol.ControlMessage.RecallWriters;
 import io.leasehold.lease.internal.protocol.ControlMessage.Relinquish;
@@ -54,8 +54,6 @@ import io.leasehold.lease.internal.protocol.LeaseMessage;
 import io.leasehold.lease.internal.protocol.RefusedException;
 import java.lang.System.Logger.Level;
 import java.util.ArrayDeque;
-import java.util.List;
-import java.util.OptionalLong;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
@@ -143,11 +141,8 @@ final class RequestDesk {
             case Activate activate -> sessions.activate(session, requestId, activate);
             case Acquire acquire when memory.waits().meetsUnfinishedRoot(session, acquire) ->
                 waiting.add(new Waiting(session, requestId, request, memory.waits().horizon(request)));
-            case Acquire acquire -> acquire(session, requestId, OptionalLong.empty(), acquire, List.of());
-            case AcquireAll(Acquire first, List<Range> others) -> acquire(session, requestId, OptionalLong.empty(), first, others);
-            case AcquireIn in -> acquire(session, requestId, OptionalLong.of(in.allocation()), in.first(), in.others());
+            case Acquire _, AcquireAll _, AcquireIn _, Exchange _, Relinquish _ -> serveLeases(session, requestId, request);
             case Upgrade upgrade -> leases.upgrade(session, requestId, upgrade, clock.getAsLong());
-            case Relinquish(List<Long> ids) -> leases.serve(session, asked.set(requestId, ids), clock.getAsLong());
             case Goodbye() -> {
                 session.answer(requestId, new Done());
                 sessions.end(session, "the session said goodbye");
@@ -178,8 +173,8 @@ final class RequestDesk {
 
     private void serveNow(NodeSession session, long requestId, Request request) {
         if (request instanceof AllocateLeased leased) {
-            leases.allocateLeased(session, asked.set(requestId, OptionalLong.empty(), leased.acquire(), List.of()), leased.hint(),
-                    memory.sessionAllocations(), controlThread, clock.getAsLong());
+            asked.set(requestId, leased.acquire());
+            leases.allocateLeased(session, asked, leased.hint(), memory.sessionAllocations(), controlThread, clock.getAsLong());
         } else {
             session.answer(requestId, answer(session, request));
         }
@@ -199,7 +194,7 @@ final class RequestDesk {
                 if (clock.getAsLong() - next.until.expiryNanos() < 0 && memory.waits().meetsUnfinishedRoot(next.session, acquire)) {
                     waiting.addLast(next);
                 } else {
-                    acquire(next.session, next.requestId, OptionalLong.empty(), acquire, List.of());
+                    serveLeases(next.session, next.requestId, acquire);
                 }
                 continue;
             }
@@ -213,8 +208,9 @@ final class RequestDesk {
         return !waiting.isEmpty();
     }
 
-    private void acquire(NodeSession session, long requestId, OptionalLong allocation, Acquire request, List<Range> others) {
-        leases.serve(session, asked.set(requestId, allocation, request, others), clock.getAsLong());
+    private void serveLeases(NodeSession session, long requestId, Request request) {
+        asked.set(requestId, request);
+        leases.serve(session, asked, clock.getAsLong());
     }
 
     /// The answer to a request that needs no wait.
@@ -246,7 +242,7 @@ final class RequestDesk {
                 case Unprotect _ -> unprotect(session);
                 case Report _ -> new Reported(reports.report());
                 case Hello _, Beat _, Activate _, Acquire _, AcquireAll _, AcquireIn _, Relinquish _, Goodbye _, PollNotices _,
-                        AllocateAs _, RetireAs _, AllocateLeased _, Upgrade _ ->
+                        AllocateAs _, RetireAs _, AllocateLeased _, Upgrade _, Exchange _ ->
                     throw new IllegalArgumentException(request + " is not served here");
             };
         } catch (RefusedException e) {

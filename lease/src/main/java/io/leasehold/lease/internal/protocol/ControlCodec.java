@@ -26,6 +26,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeap;
 import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeapById;
 import io.leasehold.lease.internal.protocol.ControlMessage.Done;
 import io.leasehold.lease.internal.protocol.ControlMessage.EndSweep;
+import io.leasehold.lease.internal.protocol.ControlMessage.Exchange;
 import io.leasehold.lease.internal.protocol.ControlMessage.Failed;
 import io.leasehold.lease.internal.protocol.ControlMessage.Free;
 import io.leasehold.lease.internal.protocol.ControlMessage.FreeNamed;
@@ -65,6 +66,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Unprotect;
 import io.leasehold.lease.internal.protocol.ControlMessage.Unprotected;
 import io.leasehold.lease.internal.protocol.ControlMessage.Upgrade;
 import io.leasehold.lease.internal.protocol.ControlMessage.Welcome;
+import io.leasehold.lease.internal.protocol.ControlMessage.Wish;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.List;
@@ -123,6 +125,7 @@ import java.util.UUID;
 /// | 35 | AllocatePooled | | |
 /// | 36 | AllocateLeased | | |
 /// | 37 | Upgrade | | |
+/// | 38 | Exchange | | |
 ///
 /// A node drops the connection at an unknown opcode, so a client sends requests from 20 on only if the node offers their [Feature].
 public final class ControlCodec {
@@ -141,6 +144,8 @@ public final class ControlCodec {
     public static final int GRANTS_MAX = 128;
     /// Most leases in one [Relinquish].
     public static final int LEASES_MAX = 500;
+    /// Most leases that one [Exchange] relinquishes.
+    public static final int RELEASED_MAX = 64;
     /// Most ranges in one [Retire].
     public static final int RANGES_MAX = 250;
     /// Most writers, and most heaps, in one [Notices].
@@ -252,6 +257,7 @@ public final class ControlCodec {
             case AllocatePooled _ -> Opcode.ALLOCATE_POOLED;
             case AllocateLeased _ -> Opcode.ALLOCATE_LEASED;
             case Upgrade _ -> Opcode.UPGRADE;
+            case Exchange _ -> Opcode.EXCHANGE;
             case Welcome _ -> Opcode.WELCOME;
             case Keys _ -> Opcode.KEYS;
             case Granted _ -> Opcode.GRANTED;
@@ -283,6 +289,7 @@ public final class ControlCodec {
                 writeAcquire(first, writer);
                 writeRanges(others, GRANTS_MAX - 1, writer);
             }
+            case Exchange exchange -> writeExchange(exchange, writer);
             case Relinquish(List<Long> leases) -> writeIds(leases, LEASES_MAX, "leases", writer);
             case Beat(long clientNanos) -> writer.u64(clientNanos);
             case Allocate(long bytes) -> writer.u64(bytes);
@@ -330,6 +337,23 @@ public final class ControlCodec {
         writer.u64(acquire.offset()).u64(acquire.lengthBytes()).u32(acquire.access()).u8(WireCode.of(acquire.mode()))
                 .u64(acquire.unitNanos()).u32(acquire.units()).u64(acquire.maxLifeNanos()).u64(acquire.patienceNanos())
                 .bool(acquire.wholeChunk());
+    }
+
+    private static void writeExchange(Exchange exchange, MessageWriter writer) {
+        writeIds(exchange.released(), RELEASED_MAX, "leases", writer);
+        writeAcquire(exchange.first(), writer.u64(exchange.allocation()));
+        writer.count(exchange.others().size(), GRANTS_MAX - 1, "ranges");
+        for (Wish wish : exchange.others()) {
+            writer.u64(wish.offset()).u64(wish.lengthBytes()).u32(wish.access()).u8(WireCode.of(wish.mode()));
+        }
+    }
+
+    private static List<Wish> readWishes(MessageReader in) throws MalformedMessageException {
+        List<Wish> wishes = new ArrayList<>();
+        for (int left = in.count(GRANTS_MAX - 1, "ranges"); left > 0; left--) {
+            wishes.add(new Wish(in.u64(), in.u64(), in.u32(), in.oneOf(LeaseMode.values(), WireCode::of)));
+        }
+        return wishes;
     }
 
     private static void writeRanges(List<Range> ranges, int max, MessageWriter writer) {
@@ -457,6 +481,7 @@ public final class ControlCodec {
             case Opcode.ALLOCATE_POOLED -> new AllocatePooled(in.text(NAME_BYTES_MAX), in.u64());
             case Opcode.ALLOCATE_LEASED -> new AllocateLeased(in.text(NAME_BYTES_MAX), readAcquire(in));
             case Opcode.UPGRADE -> new Upgrade(in.u64(), in.u32(), in.oneOf(LeaseMode.values(), WireCode::of), in.u64(), in.u64());
+            case Opcode.EXCHANGE -> new Exchange(readIds(RELEASED_MAX, "leases", in), in.u64(), readAcquire(in), readWishes(in));
             case Opcode.COUNT_UNREGISTERED -> new CountUnregistered(in.u64());
             case Opcode.BEGIN_SWEEP -> new BeginSweep(in.u64(), in.bool());
             case Opcode.RECALL_WRITERS -> new RecallWriters(in.u64(), in.u64(), in.bool());
@@ -577,6 +602,7 @@ public final class ControlCodec {
         static final int ALLOCATE_POOLED = 35;
         static final int ALLOCATE_LEASED = 36;
         static final int UPGRADE = 37;
+        static final int EXCHANGE = 38;
 
         static final int FIRST_REPLY = 128;
         static final int WELCOME = 129;

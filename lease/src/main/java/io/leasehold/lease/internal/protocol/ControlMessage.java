@@ -81,6 +81,17 @@ public sealed interface ControlMessage {
     record AcquireIn(long allocation, Acquire first, List<Range> others) implements Request {
     }
 
+    /// Relinquishes leases as [Relinquish] does, and then asks for others as [AcquireAll] does, each with rights and a mode of its own. The
+    /// one response says nothing about the first part. Needs [Feature#EXCHANGE].
+    ///
+    /// @param allocation as of [AcquireIn], or 0
+    record Exchange(List<Long> released, long allocation, Acquire first, List<Wish> others) implements Request {
+    }
+
+    /// A further lease of an [Exchange].
+    record Wish(long offset, long lengthBytes, int access, LeaseMode mode) {
+    }
+
     /// Leases on several ranges, in the order of the request. What is not said of the others is as with the first: their units, their
     /// longest life, and the activation that their keys belong to.
     record GrantedAll(Granted first, List<OtherGrant> others) implements Reply {

@@ -28,7 +28,9 @@ public enum Feature {
     /// The node has a resident engine.
     RESIDENT(8),
     /// The node accepts a stream of calls to that engine.
-    STREAMS(9);
+    STREAMS(9),
+    /// The node relinquishes leases and grants unlike ones in one request.
+    EXCHANGE(10);
 
     private final int bit;
 

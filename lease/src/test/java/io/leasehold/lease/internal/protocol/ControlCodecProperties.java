@@ -14,9 +14,12 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Relinquish;
 import java.lang.foreign.MemorySegment;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
+import java.util.Random;
 import java.util.UUID;
 import java.util.stream.Stream;
 import net.jqwik.api.Arbitraries;
@@ -52,6 +55,41 @@ final class ControlCodecProperties {
         MemorySegment bytes = buffer.asSlice(0, ControlCodec.encode(1, message, buffer));
         bytes.set(java.lang.foreign.ValueLayout.JAVA_BYTE, Math.floorMod(position, bytes.byteSize()), value);
         isMessage(bytes); // throws nothing but what it catches
+    }
+
+    /// A server thread decodes the requests about leases by itself, whole or damaged.
+    @Property(tries = 500)
+    void aServerThreadReadsWhatTheCodecReads(@ForAll("aboutLeases") ControlMessage message, @ForAll long seed) throws Exception {
+        byte[] bytes = new byte[ControlCodec.MESSAGE_BYTES];
+        Random random = new Random(seed);
+        int length = ControlCodec.encode(seed, message, MemorySegment.ofArray(bytes));
+        ByteBuffer in = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
+        switch (random.nextInt(4)) {
+            case 0 -> bytes[random.nextInt(length)] = (byte) random.nextInt(40);
+            case 1 -> bytes[random.nextInt(length)] = (byte) random.nextInt();
+            case 2 -> {
+                length = random.nextInt(length + 20);
+                in.putInt(ControlCodec.LENGTH_OFFSET, length);
+            }
+            default -> { }
+        }
+        MemorySegment sent = MemorySegment.ofArray(bytes).asSlice(0, length);
+        LeaseMessage decoded = new LeaseMessage();
+        boolean isAboutLeases = isMessage(sent) && ControlCodec.decode(sent).message() instanceof ControlMessage.Request request
+                && decoded.set(ControlCodec.decode(sent).requestId(), request);
+
+        LeaseMessage read = new LeaseMessage();
+        assertThat(read.read(in.limit(length))).isEqualTo(isAboutLeases);
+        if (isAboutLeases) {
+            assertThat(read).usingRecursiveComparison().isEqualTo(decoded);
+        }
+    }
+
+    @Provide
+    Arbitrary<ControlMessage> aboutLeases() {
+        return Arbitraries.<Class<?>>of(Relinquish.class, ControlMessage.Acquire.class, ControlMessage.AcquireAll.class,
+                ControlMessage.AcquireIn.class, ControlMessage.Exchange.class).flatMap(type -> records(type))
+                .map(ControlMessage.class::cast);
     }
 
     @Property
@@ -99,6 +137,9 @@ final class ControlCodecProperties {
                 Collections.nCopies(ControlCodec.GRANTS_MAX - 1, new ControlMessage.Range(1, 1))), buffer);
         ControlCodec.encode(1, new ControlMessage.GrantedAll(new ControlMessage.Granted(1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1),
                 Collections.nCopies(ControlCodec.GRANTS_MAX - 1, new ControlMessage.OtherGrant(1, 1, 1, 1, 1))), buffer);
+        ControlCodec.encode(1, new ControlMessage.Exchange(Collections.nCopies(ControlCodec.RELEASED_MAX, 1L), 1,
+                new ControlMessage.Acquire(1, 1, 1, LeaseMode.SHARED, 1, 1, 1, 1, false),
+                Collections.nCopies(ControlCodec.GRANTS_MAX - 1, new ControlMessage.Wish(1, 1, 1, LeaseMode.SHARED))), buffer);
         NameEntry longest = new NameEntry(Kind.HEAP, name, 1);
         ControlCodec.encode(1, new ControlMessage.Names(Collections.nCopies(ControlCodec.NAMES_MAX, longest), 1), buffer);
         assertThatIllegalArgumentException().isThrownBy(() -> ControlCodec.encode(1, new OpenNamed(name + "x", 1, true), buffer))
@@ -127,7 +168,7 @@ final class ControlCodecProperties {
         List<Arbitrary<ControlMessage>> all = Stream.of(ControlMessage.Request.class, ControlMessage.Reply.class)
                 .flatMap(kind -> Arrays.stream(kind.getPermittedSubclasses()))
                 .map(type -> records(type).map(ControlMessage.class::cast)).toList();
-        assertThat(all).hasSize(54);
+        assertThat(all).hasSize(55);
         return Arbitraries.integers().between(0, all.size() - 1).flatMap(all::get);
     }
 

@@ -232,6 +232,17 @@ final class RecordedControlProtocolTest {
         assertThat(Feature.decode(new byte[] {0x40})).containsExactly(Feature.UPGRADE);
     }
 
+    /// This is newer than 0.2.0.
+    @Test
+    void anExchangeKeepsItsBytes() throws MalformedMessageException {
+        assertRecorded(new ControlMessage.Exchange(List.of(7L), 8, acquire(AccessRight.READ, LeaseMode.SHARED, false),
+                List.of(new ControlMessage.Wish(9, 10, 2, LeaseMode.EXCLUSIVE))),
+                "044c26006b0000000807060504030201" + "01000700000000000000" + "0800000000000000"
+                        + "0100000000000000020000000000000004000000000300000000000000040000000500000000000000060000000000000000"
+                        + "010009000000000000000a000000000000000200000001");
+        assertThat(Feature.decode(new byte[] {0, 4})).containsExactly(Feature.EXCHANGE);
+    }
+
     @Test
     void connectionHellosKeepTheirBytes() throws MalformedMessageException {
         assertRecorded(new ConnectionHello(ConnectionHello.Role.CONTROL, 0, SESSION), "5341454c010000007766554433221100ffeeddccbbaa9988");

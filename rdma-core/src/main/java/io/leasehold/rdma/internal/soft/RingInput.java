@@ -19,6 +19,7 @@ public final class RingInput {
     /// So many bytes are given back at once.
     private static final int GIVE_BACK_BYTES = RingOutput.SEGMENT_BYTES / 4;
 
+    private static final int TOUCHED_BYTES_MAX = 512;
     private static final VarHandle WORD = ValueLayout.JAVA_LONG.varHandle();
     private static final VarHandle TAKEN;
 
@@ -100,7 +101,17 @@ public final class RingInput {
             boolean isLong = length > NativeMemory.CACHE_LINE_BYTES;
             reach = isLong || wasLong ? NativeMemory.CACHE_LINE_BYTES : 0;
             wasLong = isLong;
+            touchLines(Math.min(length, TOUCHED_BYTES_MAX));
         }
+    }
+
+    /// Has the cache lines of several frames come together, and not one after the other.
+    private void touchLines(long bytes) {
+        long sum = 0;
+        for (long line = 2 * NativeMemory.CACHE_LINE_BYTES; line < bytes; line += NativeMemory.CACHE_LINE_BYTES) {
+            sum ^= NativeMemory.getLongOnce(ring + (at + line & MASK));
+        }
+        touched = sum;
     }
 
     /// Goes to the next frame and copies its header.

@@ -165,7 +165,7 @@ public final class Connector implements ControlLine.Source, AutoCloseable {
         return line;
     }
 
-    /// Whether the node offered `feature` when it accepted the control queue pair.
+    @Override
     public boolean isOffered(Feature feature) {
         return features.contains(feature);
     }

@@ -1,5 +1,6 @@
 package io.leasehold.lease.internal.client.control;
 
+import com.google.common.collect.Lists;
 import io.leasehold.lease.internal.protocol.ControlMessage.Acquire;
 import io.leasehold.lease.internal.protocol.ControlMessage.AcquireAll;
 import io.leasehold.lease.internal.protocol.ControlMessage.AcquireIn;
@@ -10,6 +11,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.AllocatePooled;
 import io.leasehold.lease.internal.protocol.ControlMessage.Beat;
 import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeap;
 import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeapById;
+import io.leasehold.lease.internal.protocol.ControlMessage.Exchange;
 import io.leasehold.lease.internal.protocol.ControlMessage.Free;
 import io.leasehold.lease.internal.protocol.ControlMessage.FreeNamed;
 import io.leasehold.lease.internal.protocol.ControlMessage.Hello;
@@ -25,6 +27,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Request;
 import io.leasehold.lease.internal.protocol.ControlMessage.Retire;
 import io.leasehold.lease.internal.protocol.ControlMessage.RetireAs;
 import io.leasehold.lease.internal.protocol.ControlMessage.Upgrade;
+import io.leasehold.lease.internal.protocol.ControlMessage.Wish;
 import io.leasehold.lease.internal.time.SystemClock;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;
@@ -34,7 +37,8 @@ import org.jspecify.annotations.Nullable;
 /// One control request and what becomes of it. It ends once: with a reply, or with an exception.
 public final class ControlCall {
     private final String operation;
-    private final Request request;
+    /// It changes only before it is first sent.
+    private Request request;
     private final long startNanos;
     private final long deadlineNanos;
     private final @Nullable BiConsumer<ControlCall, Object> onEnd;
@@ -93,9 +97,27 @@ public final class ControlCall {
             case Acquire acquire -> acquire.patienceNanos();
             case AcquireAll all -> all.first().patienceNanos();
             case AcquireIn in -> in.first().patienceNanos();
+            case Exchange exchange -> exchange.first().patienceNanos();
             case Upgrade upgrade -> upgrade.patienceNanos();
             default -> 0;
         };
+    }
+
+    /// Has a request for leases relinquish others first, and returns false if it is of another kind.
+    boolean carry(List<Long> released) {
+        Request before = request;
+        request = switch (before) {
+            case Acquire only -> new Exchange(released, 0, only, List.of());
+            case AcquireAll all -> new Exchange(released, 0, all.first(), wishes(all.first(), all.others()));
+            case AcquireIn in -> new Exchange(released, in.allocation(), in.first(), wishes(in.first(), in.others()));
+            case Exchange each -> new Exchange(released, each.allocation(), each.first(), each.others());
+            default -> before;
+        };
+        return request instanceof Exchange;
+    }
+
+    private static List<Wish> wishes(Acquire first, List<Range> others) {
+        return Lists.transform(others, range -> new Wish(range.offset(), range.lengthBytes(), first.access(), first.mode()));
     }
 
     /// What to send now: patience that was spent waiting for a place is not asked for again.
@@ -109,6 +131,7 @@ public final class ControlCall {
             case Acquire acquire -> acquire.withPatience(left);
             case AcquireAll(Acquire first, List<Range> others) -> new AcquireAll(first.withPatience(left), others);
             case AcquireIn in -> new AcquireIn(in.allocation(), in.first().withPatience(left), in.others());
+            case Exchange each -> new Exchange(each.released(), each.allocation(), each.first().withPatience(left), each.others());
             case Upgrade upgrade -> new Upgrade(upgrade.lease(), upgrade.access(), upgrade.mode(), upgrade.termNanos(), left);
             default -> request;
         };

@@ -6,9 +6,11 @@ import io.leasehold.lease.internal.protocol.ControlCodec;
 import io.leasehold.lease.internal.protocol.ControlMessage.Failed;
 import io.leasehold.lease.internal.protocol.ControlMessage.Hello;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
+import io.leasehold.lease.internal.protocol.ControlMessage.Relinquish;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reply;
 import io.leasehold.lease.internal.protocol.ControlMessage.Request;
 import io.leasehold.lease.internal.protocol.ControlMessage.Welcome;
+import io.leasehold.lease.internal.protocol.Feature;
 import io.leasehold.lease.internal.protocol.MalformedMessageException;
 import io.leasehold.lease.internal.time.SystemClock;
 import io.leasehold.rdma.PostStatus;
@@ -57,7 +59,7 @@ public final class ControlChannel {
     private boolean closed;
 
     private final ControlLine.Source source;
-    private Supplier<@Nullable ControlCall> riders = () -> null;
+    private Supplier<List<Long>> riders = List::of;
     private Runnable onBroken = () -> { };
     private Runnable onEnded = () -> { };
     private BiConsumer<Request, Reply> onUnwanted = (_, _) -> { };
@@ -78,9 +80,9 @@ public final class ControlChannel {
         onUnwanted = unwanted;
     }
 
-    /// Has each doorbell begin with the request that `source` gives, if any. It runs under the channel's lock.
-    public void takeRidersFrom(Supplier<@Nullable ControlCall> source) {
-        riders = source;
+    /// Has each request take along the leases that `leaving` gives, and relinquish them first. It runs under the channel's lock.
+    public void takeRidersFrom(Supplier<List<Long>> leaving) {
+        riders = leaving;
     }
 
     /// For a channel that rejoins the session of another one: the node would take a used id for a repeated request.
@@ -154,14 +156,10 @@ public final class ControlChannel {
     }
 
     /// Sends a request that nobody waits for. Whatever has ended by now is told on another thread: the callers are timers.
-    public void send(String operation, Request request, long deadlineNanos, BiConsumer<ControlCall, Object> onEnd) {
-        send(new ControlCall(operation, request, deadlineNanos, onEnd));
-    }
-
-    void send(ControlCall call) {
+    public void send(String operation, Request request, long deadlineNanos, @Nullable BiConsumer<ControlCall, Object> onEnd) {
         lock.lock();
         try {
-            begin(List.of(call));
+            begin(List.of(new ControlCall(operation, request, deadlineNanos, onEnd)));
         } finally {
             lock.unlock();
             deliver();
@@ -235,10 +233,7 @@ public final class ControlChannel {
             calls.forEach(call -> call.end(state.exception(call.operation()), callbacks));
             return;
         }
-        ControlCall rider = riders.get();
-        if (rider != null) {
-            places.add(rider);
-        }
+        addRiders(calls.getFirst());
         for (ControlCall call : calls) {
             places.add(call);
         }
@@ -248,6 +243,14 @@ public final class ControlChannel {
         }
         for (ControlCall call : calls) {
             call.isLate = true;
+        }
+    }
+
+    /// A request that waits for a place carries no release, since those that have the places may be waiting for just that.
+    private void addRiders(ControlCall next) {
+        List<Long> leaving = riders.get();
+        if (!leaving.isEmpty() && !(ready && source.isOffered(Feature.EXCHANGE) && places.hasRoom() && next.carry(leaving))) {
+            places.add(new ControlCall("relinquish", new Relinquish(leaving), next.deadlineNanos(), null));
         }
     }
 

@@ -95,6 +95,15 @@ public final class ControlPlaces {
         }
     }
 
+    /// Whether the next call gets a place at once, even a patient one.
+    boolean hasRoom() {
+        int place = 0;
+        while (place < HELLO && calls[place] != null) {
+            place++;
+        }
+        return place < HELLO && patientPlaces < PATIENT_MAX && !isSomethingWaiting();
+    }
+
     boolean isSomethingWaiting() {
         return !(impatient.isEmpty() && patient.isEmpty());
     }

@@ -1,5 +1,6 @@
 package io.leasehold.lease.internal.client.control;
 
+import io.leasehold.lease.internal.protocol.ControlCodec;
 import io.leasehold.lease.internal.protocol.ControlMessage.AllocateAs;
 import io.leasehold.lease.internal.protocol.ControlMessage.AllocateExtent;
 import io.leasehold.lease.internal.protocol.ControlMessage.AllocateLeased;
@@ -20,19 +21,20 @@ import io.leasehold.lease.internal.protocol.ControlMessage.SweepEnd;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongSupplier;
-import org.jspecify.annotations.Nullable;
 
 /// Leases that are to be relinquished without anybody waiting: they travel with the session's next request, or on their own
 /// after a moment. And memory that was allocated for nobody, which goes back at once.
 public final class Departures {
-    private static final int GATHERED_MAX = 64;
     private static final long GATHERING_NANOS = 1_000_000;
+    /// While requests take the leases along, the timer has little to do, and each of its wake-ups takes the core from a caller.
+    private static final long ASKING_NANOS = 10_000_000;
 
     private final ControlChannel control;
     private final LongSupplier deadline;
     // Guarded by this.
     private List<Long> leaving = new ArrayList<>();
     private boolean hasTimer;
+    private boolean hasRidden;
     /// Spares a request the monitor while nothing is gathered.
     private volatile boolean hasLeaving;
 
@@ -49,7 +51,7 @@ public final class Departures {
             leaving.add(lease);
             if (leaving.size() == 1) {
                 hasLeaving = true;
-            } else if (leaving.size() == GATHERED_MAX) {
+            } else if (leaving.size() == ControlCodec.RELEASED_MAX) {
                 full = takeAll();
             }
             setsTimer = !hasTimer;
@@ -62,19 +64,27 @@ public final class Departures {
     }
 
     private void timeOver() {
+        boolean isAsking;
         synchronized (this) {
-            hasTimer = false;
+            isAsking = hasRidden;
+            hasRidden = false;
+            hasTimer = isAsking;
         }
         flush();
+        if (isAsking) {
+            SessionTimer.after(ASKING_NANOS, this::timeOver);
+        }
     }
 
-    /// The request that is to go before the one that the caller sends, if any lease is waiting for that.
-    public @Nullable ControlCall takeRider() {
+    /// Takes what has been gathered, for the request that the caller is about to send.
+    public List<Long> takeRiders() {
         if (!hasLeaving) {
-            return null;
+            return List.of();
         }
-        List<Long> leases = takeAll();
-        return leases.isEmpty() ? null : callFor(leases);
+        synchronized (this) {
+            hasRidden = true;
+            return takeAll();
+        }
     }
 
     private synchronized List<Long> takeAll() {
@@ -82,11 +92,6 @@ public final class Departures {
         leaving = new ArrayList<>();
         hasLeaving = false;
         return gathered;
-    }
-
-    /// If it is not answered, or refused, the leases end at their deadlines.
-    private ControlCall callFor(List<Long> leases) {
-        return new ControlCall("relinquish", new Relinquish(leases), deadline.getAsLong(), null);
     }
 
     /// Gives back what `reply` brought to a request that nobody waits for any more.
@@ -120,7 +125,8 @@ public final class Departures {
 
     private void send(List<Long> leases) {
         if (!leases.isEmpty()) {
-            control.send(callFor(leases));
+            // Not answered or refused: the leases end at their deadlines.
+            control.send("relinquish", new Relinquish(leases), deadline.getAsLong(), null);
         }
     }
 }

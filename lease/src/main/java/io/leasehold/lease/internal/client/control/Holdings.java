@@ -17,6 +17,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeap;
 import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeapById;
 import io.leasehold.lease.internal.protocol.ControlMessage.Done;
 import io.leasehold.lease.internal.protocol.ControlMessage.EndSweep;
+import io.leasehold.lease.internal.protocol.ControlMessage.Exchange;
 import io.leasehold.lease.internal.protocol.ControlMessage.Free;
 import io.leasehold.lease.internal.protocol.ControlMessage.FreeNamed;
 import io.leasehold.lease.internal.protocol.ControlMessage.Granted;
@@ -106,7 +107,7 @@ public final class Holdings {
     private static boolean isAccountedFor(Request request) {
         return switch (request) {
             case Acquire _, AcquireAll _, AcquireIn _, Relinquish _, Activate _, MoreKeys _, Allocate _, Free _ -> true;
-            case AllocatePooled _, AllocateLeased _, Upgrade _ -> true;
+            case AllocatePooled _, AllocateLeased _, Upgrade _, Exchange _ -> true;
             case OpenNamed _, Identify _, FreeNamed _, RenameNamed _, ReplaceNamed _, ListNames _, Report _ -> true;
             case OpenHeap _, DestroyHeap _, DestroyHeapById _, AddWriter _, RemoveWriter _, AllocateAs _, RetireAs _ -> true;
             case CountUnregistered _, BeginSweep _, RecallWriters _, MarkLive _, EndSweep _ -> true;

@@ -32,6 +32,7 @@ public final class LeaseRegister {
     private static final int LATE_SHIFT = 10;
 
     private final int leasesMax;
+    private final int sessionLeasesMax;
     private final LeaseIds ids;
     private final AtomicInteger nodeLeases;
     private final Partition.Owner owner;
@@ -47,6 +48,7 @@ public final class LeaseRegister {
 
     LeaseRegister(NodeOptions options, LeaseIds ids, AtomicInteger nodeLeases, Partition.Owner owner) {
         leasesMax = options.maxLeases();
+        sessionLeasesMax = options.maxLeasesPerSession();
         this.ids = ids;
         this.nodeLeases = nodeLeases;
         this.owner = owner;
@@ -237,6 +239,12 @@ public final class LeaseRegister {
     }
 
     // ---- what a commit takes
+
+    /// Whether the limits allow a session so many more leases without the end of any.
+    public boolean hasRoomFor(NodeSession session, int count) {
+        return session.account.mayAddLeases(count) && nodeLeases.get() + count <= leasesMax
+                && session.leases.size() + count <= sessionLeasesMax;
+    }
 
     public boolean hasEnding() {
         return !ending.isEmpty();

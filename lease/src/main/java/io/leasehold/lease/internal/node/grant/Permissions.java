@@ -11,7 +11,6 @@ import io.leasehold.lease.internal.node.memory.Allocation;
 import io.leasehold.lease.internal.protocol.AccessBits;
 import io.leasehold.lease.internal.protocol.ControlCodec;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
-import io.leasehold.lease.internal.protocol.LeaseMessage;
 import io.leasehold.lease.internal.protocol.RefusedException;
 import java.util.Comparator;
 import java.util.List;
@@ -75,10 +74,10 @@ public final class Permissions {
 
     /// Clients without `Feature.IDENTITY` lease a structure's index and the catalogue with ATOMIC even to read them. If such a client
     /// may not write, it gets READ alone instead of a refusal: it goes on reading, and the device refuses its atomics.
-    public int narrowForOldReader(NodeSession session, Allocation space, LeaseMessage asked) {
-        boolean isIndexLease = asked.access == READ_AND_ATOMIC && (asked.wholeChunk || space.isCatalogueEntry());
-        return isIndexLease && !allows(session, space.target(), rightsFor(space.target(), asked.access, asked.mode == LeaseMode.EXCLUSIVE))
-                ? AccessBits.mask(READ) : asked.access;
+    public int narrowForOldReader(NodeSession session, Allocation space, int access, LeaseMode mode, boolean wholeChunk) {
+        boolean isIndexLease = access == READ_AND_ATOMIC && (wholeChunk || space.isCatalogueEntry());
+        return isIndexLease && !allows(session, space.target(), rightsFor(space.target(), access, mode == LeaseMode.EXCLUSIVE))
+                ? AccessBits.mask(READ) : access;
     }
 
     private static int indexOf(int access) {

@@ -44,14 +44,24 @@ public final class Releases {
         this.register = register;
     }
 
+    /// Has the leases end that a request for others has brought along. It gets no answer about them.
+    public void endUnanswered(NodeSession session, LeaseMessage asked) {
+        for (int i = 0; i < asked.releasedCount(); i++) {
+            NodeLease lease = session.leases.get(asked.released(i));
+            if (lease != null) {
+                register.end(lease);
+            }
+        }
+    }
+
     public void relinquish(NodeSession session, LeaseMessage asked) {
         Release release = spare.isEmpty() ? new Release() : spare.pop();
         release.session = session;
         release.requestId = asked.requestId;
         release.left = 1;
-        for (int i = 0; i < asked.count(); i++) {
+        for (int i = 0; i < asked.releasedCount(); i++) {
             // Only the session's own: the ids of others mean nothing here.
-            NodeLease lease = session.leases.get(asked.lease(i));
+            NodeLease lease = session.leases.get(asked.released(i));
             if (lease != null && !release.isLastOf(lease.onEnded)) {
                 release.left++;
                 lease.onEnded = lease.onEnded == null ? release : new Both(release, lease.onEnded);

@@ -1,5 +1,6 @@
 package io.leasehold.lease.internal.node.grant;
 
+import io.leasehold.lease.LeaseMode;
 import io.leasehold.lease.internal.node.memory.Allocation;
 import io.leasehold.lease.internal.protocol.ControlCodec;
 import io.leasehold.lease.internal.protocol.LeaseMessage;
@@ -44,18 +45,18 @@ public final class Wanted {
         base = of;
     }
 
-    /// The terms that `asked` names, with the rights `access`, and cut to the node's longest term.
-    public LeaseTerms termsOf(LeaseMessage asked, int access) {
+    /// The terms that `asked` names, with these rights and this mode, and cut to the node's longest term.
+    public LeaseTerms termsOf(LeaseMessage asked, int access, LeaseMode mode) {
         long life = Math.min(asked.maxLifeNanos, maxTermNanos);
         long unit = Math.min(asked.unitNanos, life);
         int units = (int) Math.min(asked.units, life / unit);
         for (LeaseTerms known : recent) {
-            if (known != null && known.access() == access && known.mode() == asked.mode && known.unitNanos() == unit
+            if (known != null && known.access() == access && known.mode() == mode && known.unitNanos() == unit
                     && known.units() == units && known.lifeNanos() == life) {
                 return known;
             }
         }
-        LeaseTerms made = new LeaseTerms(access, asked.mode, unit, units, life);
+        LeaseTerms made = new LeaseTerms(access, mode, unit, units, life);
         recent[nextRecent] = made;
         nextRecent = (nextRecent + 1) % RECENT_TERMS;
         return made;
