@@ -160,10 +160,10 @@ final class IdentityTest {
 
     @Test
     void featuresAreABitSetWhoseUnknownBitsAreIgnored() {
-        assertThat(Feature.encodeAll()).containsExactly(0xf7);
+        assertThat(Feature.encodeAll()).containsExactly(0xf7, 0x04);
         assertThat(Feature.decode(new byte[0])).isEmpty();
-        assertThat(Feature.decode(new byte[] {0, -4})).isEmpty();
-        assertThat(Feature.decode(new byte[] {1, -4})).containsExactly(Feature.IDENTITY);
-        assertThat(Feature.decode(new byte[] {2, -4})).containsExactly(Feature.UPKEEP);
+        assertThat(Feature.decode(new byte[] {0, -8})).isEmpty();
+        assertThat(Feature.decode(new byte[] {1, -8})).containsExactly(Feature.IDENTITY);
+        assertThat(Feature.decode(new byte[] {2, -8})).containsExactly(Feature.UPKEEP);
     }
 }

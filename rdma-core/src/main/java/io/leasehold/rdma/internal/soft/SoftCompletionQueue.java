@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Future;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
@@ -93,7 +94,7 @@ final class SoftCompletionQueue implements CompletionQueue {
     SoftCompletionQueue(SoftDevice device, int capacity, boolean reorders) {
         this.device = device;
         handler = new CompletionHandler(thrown -> device.handlerThrew("a completion handler", thrown));
-        held = reorders ? new HeldCompletions(device.timer(), this::release) : null;
+        held = reorders ? new HeldCompletions(device.holdTimer(), this::release) : null;
         this.capacity = capacity;
         int size = Integer.highestOneBit(Math.max(1, capacity - 1)) << 1;
         mask = size - 1;
@@ -252,7 +253,9 @@ final class SoftCompletionQueue implements CompletionQueue {
             lock.unlock();
         }
         ring();
-        tell();
+        if (handler.isSet()) {
+            Future<?> _ = device.timer().after(0, this::tell);
+        }
     }
 
     private void overflow() {

@@ -67,6 +67,7 @@ final class SoftDevice implements RdmaDevice, SoftwareDevice {
     private final AsyncEvents events = new AsyncEvents(threads,
             thrown -> handlerThrew("an observer of asynchronous events", thrown));
     private final NicTimer timer;
+    private final NicTimer holdTimer;
     private final Set<SoftProtectionDomain> domains = ConcurrentHashMap.newKeySet();
     private final Set<SoftCompletionQueue> completionQueues = ConcurrentHashMap.newKeySet();
     private final Set<SoftMemoryRegion> regions = ConcurrentHashMap.newKeySet();
@@ -107,6 +108,7 @@ final class SoftDevice implements RdmaDevice, SoftwareDevice {
         lastNumber.set(random.nextInt(1 << 20));
         String name = "soft-" + Long.toHexString(id >>> 32);
         timer = new NicTimer("leasehold-nic-timer-" + name);
+        holdTimer = new NicTimer("leasehold-nic-hold-" + name);
         attributes = new DeviceAttributes(SoftProvider.NAME, name,
                 options.maxWindows() == 0 ? Set.of() : Set.of(MemoryWindowType.values()), options.maxWindows() > 0,
                 options.maxQueuePairs(), MAX_COMPLETION_QUEUES, MAX_COMPLETION_ENTRIES, MAX_REGIONS, options.maxWindows(),
@@ -173,6 +175,11 @@ final class SoftDevice implements RdmaDevice, SoftwareDevice {
         return timer;
     }
 
+    /// Releases the completions that a hostile device holds back. It runs no handler, since a handler may wait for one of them.
+    NicTimer holdTimer() {
+        return holdTimer;
+    }
+
     @Override
     public DeviceAttributes attributes() {
         return attributes;
@@ -181,7 +188,7 @@ final class SoftDevice implements RdmaDevice, SoftwareDevice {
     @Override
     public ResourceCounts resources() {
         return new ResourceCounts(domains.size(), regionCount.get(), windowCount.get(), boundWindows.get(), queuePairCount.get(),
-                completionQueues.size(), timer.threads() + threads.count());
+                completionQueues.size(), timer.threads() + holdTimer.threads() + threads.count());
     }
 
     // ---- making and removing objects
@@ -642,11 +649,13 @@ final class SoftDevice implements RdmaDevice, SoftwareDevice {
         completionQueues.forEach(SoftCompletionQueue::abandon);
         domains.forEach(SoftProtectionDomain::abandon);
         timer.close();
+        holdTimer.close();
         long deadline = NicClock.deadline(CLOSING_PATIENCE);
         try {
             closePortIfIdle();
             sharedThreads.close(deadline);
-            if (!awaitRemovals(deadline) | !timer.join(deadline - NicClock.nanos()) | !threads.stop(deadline)) {
+            if (!awaitRemovals(deadline) | !timer.join(deadline - NicClock.nanos()) | !holdTimer.join(deadline - NicClock.nanos())
+                    | !threads.stop(deadline)) {
                 LOG.log(System.Logger.Level.WARNING, "{0}: not all ended in time: {1}", attributes.name(), resources());
             }
         } catch (InterruptedException e) {

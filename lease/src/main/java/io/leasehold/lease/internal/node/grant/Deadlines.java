@@ -30,25 +30,25 @@ final class Deadlines {
     }
 
     void cancel(NodeLease lease) {
-        int place = lease.place;
-        if (place != NO_PLACE) {
-            lease.place = NO_PLACE;
-            NodeLease last = at(--size);
-            leases[size] = null;
-            if (place < size) {
-                settle(place, last, dueNanos[size]);
-            }
+        if (lease.place != NO_PLACE) {
+            remove(lease.place);
         }
+    }
+
+    private NodeLease remove(int place) {
+        NodeLease lease = at(place);
+        lease.place = NO_PLACE;
+        NodeLease last = at(--size);
+        leases[size] = null;
+        if (place < size) {
+            settle(place, last, dueNanos[size]);
+        }
+        return lease;
     }
 
     /// Takes out a lease that is due at `nowNanos`, if there is one.
     @Nullable NodeLease pollDue(long nowNanos) {
-        if (size == 0 || dueNanos[0] - nowNanos > 0) {
-            return null;
-        }
-        NodeLease first = at(0);
-        cancel(first);
-        return first;
+        return size == 0 || dueNanos[0] - nowNanos > 0 ? null : remove(0);
     }
 
     /// Moves the hole at `from` up or down to where the lease belongs, and fills it.
