@@ -32,18 +32,24 @@ public final class NodeFixture implements AutoCloseable {
     public static final NodeOptions OPTIONS = NodeOptions.ofMemory(4 << 20).withTerms(Duration.ofSeconds(60), SESSION_TERM);
 
     private final Link link;
+    private final NodeSettings settings;
     private final AtomicLong clock = new AtomicLong(1_000_000_000_000L);
     private final List<RawClient> clients = new ArrayList<>();
     private MemoryNode node;
     private boolean nodeClosed;
 
     public NodeFixture(Link link) {
+        this(link, OPTIONS, NodeSettings.DEFAULTS);
+    }
+
+    NodeFixture(Link link, NodeOptions options, NodeSettings settings) {
         this.link = link;
-        node = start(OPTIONS);
+        this.settings = settings;
+        node = start(options);
     }
 
     private MemoryNode start(NodeOptions options) {
-        return MemoryNode.start(options.withClock(clock::get).withDevice(options.device().withLinks(link)));
+        return MemoryNode.start(options.withClock(clock::get).withDevice(options.device().withLinks(link)), settings);
     }
 
     public void restart(NodeOptions options) {

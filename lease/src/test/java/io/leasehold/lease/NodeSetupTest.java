@@ -64,10 +64,16 @@ final class NodeSetupTest {
         assertThat(parsed.data()).isEqualTo(folder.resolve("my data"));
     }
 
+    @Test
+    void theNodeHasAsManyServerThreadsAsItIsTold() {
+        assertThat(run("--node 77 --threads 3", _ -> assertThat(Thread.getAllStackTraces().keySet())
+                .filteredOn(thread -> thread.getName().startsWith("leasehold-node-77-server-")).hasSize(3))).isZero();
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"alice secret-0123456789", "memory", "memory 2x", "port http", "max-term 5", "max-sessions many",
         "until-stdin-closes no", "settings other.conf", "advertise db1:x", "http 99999", "device card", "pools pages:4k",
-        "pools a:100:1000", "pools a:64:100", "pools a:64:64,a:64:64", "pools a/b:64:64", "pools a:0:0"})
+        "pools a:100:1000", "pools a:64:100", "pools a:64:64,a:64:64", "pools a/b:64:64", "pools a:0:0", "threads 0", "threads 65"})
     void aBadLineOfTheSettingsIsNamed(String line) throws IOException {
         Files.writeString(folder.resolve("node.conf"), "node 1\n" + line);
         assertThat(run("--settings DIR/node.conf", _ -> { })).isEqualTo(2);

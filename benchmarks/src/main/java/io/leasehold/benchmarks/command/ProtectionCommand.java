@@ -243,7 +243,7 @@ public final class ProtectionCommand implements Callable<Integer> {
                 Bar.atMost("READ through a lease: at most 1.5 times the bare ring's round trip (goal 1.25)", 1.5, List.of(read),
                         cell -> results.advantage(RING, LEASE, cell, Metric.P50)),
                 Bar.atMost("heap at the node: at most " + LEASE_HEAP_BYTES + " B for a lease", LEASE_HEAP_BYTES,
-                        List.of(Cell.of("lease", "heap")),
+                        List.of(Cell.of("lease", "node", "heap")),
                         _ -> leaseHeapBytes.stream().mapToObj(bytes -> new Ratio(bytes, bytes, bytes)).findAny()),
                 Bar.atMost("batch of 64 READs: at most 1.5 times the bare ring's time", 1.5, List.of(cell(LeaseWork.READS_64)),
                         cell -> results.advantage(RING, LEASE, cell, Metric.RATE)),
