@@ -121,6 +121,31 @@ final class GrantSpeed {
             return (System.nanoTime() - start) / 1e3 / leases;
         }
 
+        /// Moves windows to other ranges with one doorbell: those of type 1 by a bind, those of type 2B by an invalidation and a bind.
+        double moveMicros(MemoryWindowType type, long lengthBytes, int leases, int batch) {
+            List<MemoryWindow> moved = IntStream.range(0, batch).mapToObj(_ -> domain.allocateMemoryWindow(type)).toList();
+            SendBatch requests = near.newSendBatch();
+            long start = 0;
+            for (int done = -batch; done < leases; done += batch) {
+                for (int i = 0; i < batch; i++) {
+                    int key = moved.get(i).remoteKey();
+                    if (type == MemoryWindowType.TYPE_2B && done >= 0) {
+                        requests.localInvalidate(i, key).unsignalled();
+                    }
+                    requests.bindMemoryWindow(i, moved.get(i), new RemoteKey(key).next().value(), all, all.address(), lengthBytes,
+                            AccessFlag.REMOTE_READ.bit());
+                    if (i < batch - 1) {
+                        requests.unsignalled();
+                    }
+                }
+                finish(requests);
+                start = done < 0 ? System.nanoTime() : start;
+            }
+            double micros = (System.nanoTime() - start) / 1e3 / leases;
+            moved.forEach(MemoryWindow::close);
+            return micros;
+        }
+
         private void finish(SendBatch requests) {
             if (requests.post() != PostStatus.POSTED) {
                 throw new IllegalStateException("a chain was not posted");
@@ -194,6 +219,13 @@ final class GrantSpeed {
                     System.out.printf("%-8d %-8d %10.1f %10.1f %10.1f %10.1f %10.2f%n", lengthBytes, batch, micros[0], micros[1],
                             micros[2], micros[3], micros[1] / micros[2]);
                 }
+            }
+            List<Measured> moves = List.of((bytes, count, batch) -> bare.moveMicros(MemoryWindowType.TYPE_2B, bytes, count, batch),
+                    (bytes, count, batch) -> bare.moveMicros(MemoryWindowType.TYPE_1, bytes, count, batch), windows::micros);
+            for (int batch : BATCHES) {
+                double[] micros = measure(moves, LENGTHS[0], batch, leases, rounds);
+                System.out.printf("%d together: invalidate and bind %.1f, hand over type 1 %.1f, lease on a window %.1f%n", batch,
+                        micros[0], micros[1], micros[2]);
             }
         }
     }

@@ -3,6 +3,7 @@ package io.leasehold.lease;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.leasehold.testkit.Await;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -93,6 +94,23 @@ class MemoryPressureTest {
                 quick.retire(List.of(extent));
             }
             assertThat(session.usage().getFirst().freeBytes()).isGreaterThan(16 << 20);
+        }
+    }
+
+    @Test
+    void aSmallHeapOnALargeNodeGetsItsMemoryBackEarly() {
+        int extentBytes = 8 << 20;
+        try (MemoryNode larger = MemoryNode.start(NodeOptions.ofMemory(512 << 20));
+                Session session = Session.connect(larger.address(), SessionOptions.defaults())) {
+            RemoteHeap small = session.openHeap("small", 64);
+            List<Lease> leases = new ArrayList<>();
+            // Less than a quarter of the node.
+            for (int i = 0; i < 14; i++) {
+                Extent extent = small.allocate(HeapKind.DATA, extentBytes, extentBytes);
+                leases.add(small.leaseChunk(extent.address(), Set.of(AccessRight.READ), TERM, LIFE));
+                small.retire(List.of(extent));
+            }
+            Await.until(LIFE.dividedBy(2), "a lease is not extended any more", () -> leases.stream().anyMatch(lease -> !lease.isLive()));
         }
     }
 

@@ -120,6 +120,20 @@ final class BlockLeasesTest {
         }
     }
 
+    @Test
+    void aWriterNeedsNoSeparateGrantToWriteOrToReadANewBlock() {
+        try (MemoryNode node = MemoryNode.start(NodeOptions.ofMemory(64 << 20)); Session session = connect(node);
+                RemoteHashMap<Long, Long> map = map(session)) {
+            fill(map);
+            long before = session.roundTrips();
+            for (long value = 0; value < 2_000; value++) {
+                map.set(1L, value);
+                assertThat(map.get(1L)).isEqualTo(value);
+            }
+            assertThat(session.roundTrips() - before).as("one for each operation, and a few for all leases").isBetween(4_000L, 4_200L);
+        }
+    }
+
     /// Blocks are leased to write before they are needed, and some are needed much later.
     @Test
     void newBlocksAreWrittenHoweverOldTheirLeaseIs() {

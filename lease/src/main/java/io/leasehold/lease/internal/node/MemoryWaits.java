@@ -23,7 +23,10 @@ import org.jspecify.annotations.Nullable;
 final class MemoryWaits {
     /// The node lets leases expire when a heap must grow while more than this part of the node's memory is in its quarantine.
     private static final int TOLERATED_PART = 4;
-    /// The same for a heap that cannot grow. A lower bound would cost the clients of an almost full node their leases again and again.
+    /// Or more than so many times what it has allocated: on a large node, a small heap would otherwise pass through much cold memory.
+    private static final int TOLERATED_TIMES = 2;
+    private static final long TOLERATED_BYTES_MIN = 64 << 20;
+    /// The part of the node for a heap that cannot grow. A lower bound would cost the clients of an almost full node their leases again and again.
     private static final int NEEDED_PART = 32;
     /// How long a request waits for leases to end. Structures have terms of a second, and extend them at half-time.
     private static final long EXPIRY_NANOS = TimeUnit.MILLISECONDS.toNanos(2500);
@@ -65,7 +68,8 @@ final class MemoryWaits {
         if (heap == null || !heap.mustGrowFor(kind, minBytes, preferredBytes)) {
             return;
         }
-        long tolerated = heap.limitBytes() / TOLERATED_PART;
+        long tolerated =
+                Math.min(heap.limitBytes() / TOLERATED_PART, Math.max(TOLERATED_BYTES_MIN, TOLERATED_TIMES * heap.allocatedBytes()));
         Set<Claim> leases = heap.lacks(kind, minBytes) ? heap.leasesWaitedFor(kind, heap.limitBytes() / NEEDED_PART, Long.MAX_VALUE)
                 : heap.leasesWaitedFor(kind, tolerated, tolerated * 3 / 4);
         if (!leases.isEmpty() && permissions.mayChange(session, heap.target())) {

@@ -15,7 +15,7 @@ public final class FreeRanges {
     }
 
     private static final Comparator<Span> BY_LENGTH =
-            Comparator.comparingLong(Span::lengthBytes).thenComparingLong(Span::offset);
+            (a, b) -> a.lengthBytes == b.lengthBytes ? Long.compare(a.offset, b.offset) : Long.compare(a.lengthBytes, b.lengthBytes);
 
     private final TreeMap<Long, Span> byOffset = new TreeMap<>();
     private final TreeSet<Span> byLength = new TreeSet<>(BY_LENGTH);

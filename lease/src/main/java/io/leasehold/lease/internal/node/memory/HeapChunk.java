@@ -56,7 +56,8 @@ final class HeapChunk {
     }
 
     boolean isAllocated(long offset, long lengthBytes) {
-        return allocated.nextClearBit(granule(offset)) >= granule(offset + lengthBytes);
+        // To look for the next clear bit would walk to the end of a full chunk.
+        return allocated.get(granule(offset), granule(offset + lengthBytes)).cardinality() == lengthBytes / GRANULE;
     }
 
     void suspectAll() {

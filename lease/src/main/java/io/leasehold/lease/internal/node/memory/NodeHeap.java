@@ -136,6 +136,10 @@ public final class NodeHeap {
         return chunkBytes(HeapKind.DATA) + chunkBytes(HeapKind.INDEX);
     }
 
+    public long allocatedBytes() {
+        return chunks.values().stream().mapToLong(HeapChunk::allocatedBytes).sum();
+    }
+
     /// The root and the chunks.
     public List<Allocation> spaces() {
         return Collections.unmodifiableList(spaces);

@@ -1,13 +1,15 @@
 package io.leasehold.structures.internal.memory.leased;
 
+import com.google.common.collect.Lists;
 import io.leasehold.lease.Extent;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.RemoteHeap;
+import io.leasehold.structures.internal.memory.Memory;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.ArrayList;
-import java.util.Comparator;
+import java.util.Arrays;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.concurrent.CompletableFuture;
@@ -43,7 +45,6 @@ final class Retirements {
     /// How soon the node is asked again.
     static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    private static final Comparator<Extent> BY_OFFSET = Comparator.comparingLong(extent -> extent.address().offset());
     private static final Logger LOG = System.getLogger(Retirements.class.getName());
 
     private final String heap;
@@ -158,17 +159,20 @@ final class Retirements {
     /// Takes out what to ask for next, a part for each request. Under the lock.
     private List<List<Extent>> begin() {
         List<Extent> last = kept.subList(Math.max(0, kept.size() - BATCH_MAX), kept.size());
-        // In this order the node looks each chunk up once.
-        last.sort(BY_OFFSET);
-        List<List<Extent>> parts = new ArrayList<>();
-        for (int from = 0; from < last.size(); from += REQUEST_MAX) {
-            parts.add(List.copyOf(last.subList(from, Math.min(last.size(), from + REQUEST_MAX))));
-        }
+        List<List<Extent>> parts = Lists.partition(byOffset(last), REQUEST_MAX);
         last.forEach(extent -> keptBytes -= extent.lengthBytes());
         last.clear();
         isPaused = false;
         underway = parts.size();
         return parts;
+    }
+
+    /// In this order the node looks each chunk up once. Numbers sort several times faster than the objects, which have left the caches.
+    private static List<Extent> byOffset(List<Extent> extents) {
+        long[] keys = new long[extents.size()];
+        Arrays.setAll(keys, i -> extents.get(i).address().offset() / Memory.GRANULE * BATCH_MAX + i);
+        Arrays.sort(keys);
+        return Arrays.stream(keys).mapToObj(key -> extents.get(Math.floorMod(key, BATCH_MAX))).toList();
     }
 
     private void send(List<Extent> extents) {
