@@ -10,10 +10,8 @@ import net.jqwik.api.constraints.LongRange;
 import net.jqwik.api.constraints.Size;
 
 final class IdTableProperties {
-    private static final int IDS = 60;
-
     @Property
-    void holdsWhatASetHolds(@ForAll @Size(max = 200) List<@LongRange(min = 0, max = IDS) Long> toggled) {
+    void holdsWhatASetHolds(@ForAll @Size(max = 200) List<@LongRange(min = 0, max = 60) Long> toggled) {
         IdTable<Long> table = new IdTable<>(id -> id);
         TreeSet<Long> model = new TreeSet<>();
         for (long id : toggled) {
