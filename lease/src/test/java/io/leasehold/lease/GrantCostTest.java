@@ -3,6 +3,7 @@ package io.leasehold.lease;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.management.ThreadMXBean;
+import io.leasehold.lease.internal.client.control.Departures;
 import io.leasehold.rdma.Link;
 import io.leasehold.testkit.Await;
 import java.lang.management.ManagementFactory;
@@ -10,6 +11,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import org.junit.jupiter.api.Tag;
@@ -42,6 +44,27 @@ final class GrantCostTest {
 
             assertThat(fewestRoundTrips(session, () -> session.acquire(request).relinquishLater())).isEqualTo(1);
             Await.until(TERM.dividedBy(2), "the last release has left by itself", () -> node.counts().leases() == 0);
+        }
+    }
+
+    @Test
+    void noRequestOvertakesAReleaseThatIsLeavingByItself() {
+        try (MemoryNode node = MemoryNode.start(OPTIONS); Session session = Session.connect(node.address(), SessionOptions.defaults())) {
+            LeaseRequest request = LeaseRequest.write(session.allocate(64), 64, TERM).withPatience(Duration.ZERO);
+            Lease first = session.acquire(request);
+            CompletableFuture<Lease> second = new CompletableFuture<>();
+            // The timer asks for the deadline when it has decided to send the release.
+            Departures departures = new Departures(session.core().control(), () -> {
+                if (!second.isDone()) {
+                    second.completeAsync(() -> session.acquire(request)).exceptionally(_ -> null).join();
+                }
+                return session.core().deadline();
+            });
+            session.core().control().takeRidersFrom(departures::takeRiders);
+
+            departures.add(first.id());
+
+            assertThat(second.join().isLive()).isTrue();
         }
     }
 

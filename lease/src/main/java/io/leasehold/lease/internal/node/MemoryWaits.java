@@ -26,7 +26,7 @@ final class MemoryWaits {
     /// Or more than so many times what it has allocated: on a large node, a small heap would otherwise pass through much cold memory.
     private static final int TOLERATED_TIMES = 2;
     private static final long TOLERATED_BYTES_MIN = 64 << 20;
-    /// The part of the node for a heap that cannot grow. A lower bound would cost the clients of an almost full node their leases again and again.
+    /// The part of the node for a heap that cannot grow. Less would cost the clients of an almost full node their leases again and again.
     private static final int NEEDED_PART = 32;
     /// How long a request waits for leases to end. Structures have terms of a second, and extend them at half-time.
     private static final long EXPIRY_NANOS = TimeUnit.MILLISECONDS.toNanos(2500);

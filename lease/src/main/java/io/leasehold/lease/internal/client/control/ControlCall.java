@@ -1,6 +1,7 @@
 package io.leasehold.lease.internal.client.control;
 
 import com.google.common.collect.Lists;
+import io.leasehold.lease.internal.protocol.ControlCodec;
 import io.leasehold.lease.internal.protocol.ControlMessage.Acquire;
 import io.leasehold.lease.internal.protocol.ControlMessage.AcquireAll;
 import io.leasehold.lease.internal.protocol.ControlMessage.AcquireIn;
@@ -103,8 +104,11 @@ public final class ControlCall {
         };
     }
 
-    /// Has a request for leases relinquish others first, and returns false if it is of another kind.
+    /// Has a request for leases relinquish others first, and returns false if it is of another kind or they are too many.
     boolean carry(List<Long> released) {
+        if (released.size() > ControlCodec.RELEASED_MAX) {
+            return false;
+        }
         Request before = request;
         request = switch (before) {
             case Acquire only -> new Exchange(released, 0, only, List.of());

@@ -1,5 +1,6 @@
 package io.leasehold.lease.internal.client.control;
 
+import com.google.common.collect.Lists;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.internal.protocol.ControlCodec;
@@ -166,6 +167,29 @@ public final class ControlChannel {
         }
     }
 
+    /// Relinquishes the leases that `leaving` gives, without waiting. It takes them under the lock, so that no request overtakes them.
+    void relinquish(Supplier<List<Long>> leaving, long deadlineNanos) {
+        lock.lock();
+        try {
+            List<Long> leases = leaving.get();
+            if (!leases.isEmpty()) {
+                begin(releases(leases, deadlineNanos));
+            }
+        } finally {
+            lock.unlock();
+            deliver();
+        }
+    }
+
+    /// If one of them fails, its leases end at their deadlines.
+    private static List<ControlCall> releases(List<Long> leases, long deadlineNanos) {
+        List<ControlCall> calls = new ArrayList<>(1);
+        for (List<Long> some : Lists.partition(leases, ControlCodec.LEASES_MAX)) {
+            calls.add(new ControlCall("relinquish", new Relinquish(some), deadlineNanos, null));
+        }
+        return calls;
+    }
+
     /// Sends the last request of a session that has ended here, and waits for its answer as long as there is hope for one.
     public void farewell(Request request, long deadlineNanos) {
         ControlCall call = new ControlCall("farewell", request, deadlineNanos, null);
@@ -250,7 +274,7 @@ public final class ControlChannel {
     private void addRiders(ControlCall next) {
         List<Long> leaving = riders.get();
         if (!leaving.isEmpty() && !(ready && source.isOffered(Feature.EXCHANGE) && places.hasRoom() && next.carry(leaving))) {
-            places.add(new ControlCall("relinquish", new Relinquish(leaving), next.deadlineNanos(), null));
+            releases(leaving, next.deadlineNanos()).forEach(places::add);
         }
     }
 

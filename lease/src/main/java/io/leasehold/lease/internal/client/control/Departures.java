@@ -45,19 +45,20 @@ public final class Departures {
 
     /// Has `lease` relinquished soon.
     public void add(long lease) {
-        List<Long> full = List.of();
+        boolean isFull;
         boolean setsTimer;
         synchronized (this) {
             leaving.add(lease);
             if (leaving.size() == 1) {
                 hasLeaving = true;
-            } else if (leaving.size() == ControlCodec.RELEASED_MAX) {
-                full = takeAll();
             }
+            isFull = leaving.size() == ControlCodec.RELEASED_MAX;
             setsTimer = !hasTimer;
             hasTimer = true;
         }
-        send(full);
+        if (isFull) {
+            flush();
+        }
         if (setsTimer) {
             SessionTimer.after(GATHERING_NANOS, this::timeOver);
         }
@@ -120,13 +121,8 @@ public final class Departures {
 
     /// Sends what has been gathered.
     public void flush() {
-        send(takeAll());
-    }
-
-    private void send(List<Long> leases) {
-        if (!leases.isEmpty()) {
-            // Not answered or refused: the leases end at their deadlines.
-            control.send("relinquish", new Relinquish(leases), deadline.getAsLong(), null);
+        if (hasLeaving) {
+            control.relinquish(this::takeAll, deadline.getAsLong());
         }
     }
 }
