@@ -105,6 +105,22 @@ final class BlockLeasesTest {
     }
 
     @Test
+    void oldLeasesThatWereNotUsedAgainGoWithTheNextRequests() {
+        try (MemoryNode node = MemoryNode.start(NodeOptions.ofMemory(64 << 20)); Session writer = connect(node);
+                Session reader = connect(node); RemoteHashMap<Long, Long> written = map(writer);
+                RemoteHashMap<Long, Long> read = map(reader)) {
+            fill(written);
+            ALL.subList(10, KEYS).forEach(key -> assertThat(read.get(key)).isEqualTo(key));
+            aheadNanos.addAndGet(LIFE.toNanos() * 5 / 8);
+            for (long key = 0; key < 10; key++) {
+                aheadNanos.addAndGet(Duration.ofMillis(100).toNanos());
+                assertThat(read.get(key)).isEqualTo(key);
+            }
+            assertThat(reader.counts().leases()).isLessThan(KEYS / 2);
+        }
+    }
+
+    @Test
     void whatIsReplacedKeepsNoLease() {
         try (MemoryNode node = MemoryNode.start(NodeOptions.ofMemory(64 << 20).withLimits(16, 4096, 4096)); Session session = connect(node);
                 RemoteHashMap<Long, Long> map = map(session)) {

@@ -365,15 +365,20 @@ final class BlockLeases {
     }
 
     private void addOld(Row row, long nowNanos, List<LeaseRequest> all) {
+        List<Kept> unused = new ArrayList<>();
         for (Kept old : row.kept.values()) {
-            if (all.size() >= togetherMax() || nowNanos - old.lease().replaceNanos() < -row.earlyNanos) {
-                return;
+            if (all.size() >= togetherMax() || unused.size() == TOGETHER || nowNanos - old.lease().replaceNanos() < -row.earlyNanos) {
+                break;
             }
             // Also if it was written only: what was is often read before long.
             if (old.isUsed) {
                 all.add(request(old.offset, old.lengthBytes, false));
+            } else if (row == toRead) {
+                unused.add(old);
             }
         }
+        // Each later request would walk past them again.
+        unused.forEach(old -> drop(old, nowNanos));
     }
 
     private List<Lease> acquireAll(List<LeaseRequest> requests) {
