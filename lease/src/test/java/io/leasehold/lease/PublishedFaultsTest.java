@@ -10,6 +10,7 @@ import io.leasehold.lease.internal.node.NodeRecoveryTest;
 import io.leasehold.lease.internal.node.grant.IdTable;
 import io.leasehold.lease.internal.node.grant.LeaseTerms;
 import io.leasehold.lease.internal.node.grant.NodeLease;
+import io.leasehold.lease.internal.node.grant.StaleDeadlines;
 import io.leasehold.rdma.AccessFlag;
 import io.leasehold.testkit.simulation.FaultyPackage;
 import io.leasehold.testkit.simulation.PlantedFault;
@@ -40,7 +41,7 @@ public final class PublishedFaultsTest {
         A_STALE_DEADLINE_ENDS_A_LATER_LEASE(MemoryNodeTest.class, "theDeadlineOfALeaseEndsNoLaterOne", WRONGLY_REFUSED,
                 in("internal.node.grant.LeaseRegister.end", "cancel", SKIPPED),
                 in("internal.node.grant.LeaseRegister.forget", "cancel", SKIPPED),
-                in("internal.node.grant.Deadlines.set", "cancel", SKIPPED)),
+                in("internal.node.grant.LeaseRegister.live", "set", Change.replacedBy(StaleDeadlines.class, "setUnlessSet"))),
         /// A deadline that has moved ends the lease all the same.
         AN_EXTENSION_IS_OVERLOOKED(MemoryNodeTest.class, "anExtensionBeforeTheDeadlineWins", WRONGLY_REFUSED,
                 in("internal.node.grant.LeaseCommit.isSettled", "isDone", SKIPPED_AS_TRUE)),

@@ -5,7 +5,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /// The live leases of a partition by the time at which they are due, in a heap with four children to a node. The timing wheel would take
-/// an object for each. Not thread-safe.
+/// an object for each. Leases that come one after the other with the same time, as those of a batch do, form a list, and only its head is
+/// in the heap. Not thread-safe.
 final class Deadlines {
     static final int NO_PLACE = -1;
     private static final int CHILDREN = 4;
@@ -13,6 +14,9 @@ final class Deadlines {
     private @Nullable NodeLease[] leases = new NodeLease[16];
     private long[] dueNanos = new long[16];
     private int size;
+    /// The end of the list that was set last, and its time.
+    private @Nullable NodeLease latest;
+    private long latestNanos;
 
     /// When the first is due; [Long#MAX_VALUE] if there is none.
     long nextNanos() {
@@ -22,6 +26,14 @@ final class Deadlines {
     /// Adds a lease, or moves it.
     void set(NodeLease lease, long nanos) {
         cancel(lease);
+        NodeLease before = nanos == latestNanos ? latest : null;
+        latest = lease;
+        latestNanos = nanos;
+        if (before != null) {
+            before.dueAfter = lease;
+            lease.dueBefore = before;
+            return;
+        }
         if (size == leases.length) {
             leases = Arrays.copyOf(leases, size + size / 2);
             dueNanos = Arrays.copyOf(dueNanos, leases.length);
@@ -30,25 +42,42 @@ final class Deadlines {
     }
 
     void cancel(NodeLease lease) {
-        if (lease.place != NO_PLACE) {
+        NodeLease before = lease.dueBefore;
+        NodeLease after = lease.dueAfter;
+        if (lease.equals(latest)) {
+            latest = before;
+        }
+        if (after != null) {
+            after.dueBefore = before;
+            lease.dueAfter = null;
+        }
+        if (before != null) {
+            before.dueAfter = after;
+            lease.dueBefore = null;
+        } else if (after != null) {
+            put(lease.place, after, dueNanos[lease.place]);
+        } else if (lease.place != NO_PLACE) {
             remove(lease.place);
         }
+        lease.place = NO_PLACE;
     }
 
-    private NodeLease remove(int place) {
-        NodeLease lease = at(place);
-        lease.place = NO_PLACE;
+    private void remove(int place) {
         NodeLease last = at(--size);
         leases[size] = null;
         if (place < size) {
             settle(place, last, dueNanos[size]);
         }
-        return lease;
     }
 
     /// Takes out a lease that is due at `nowNanos`, if there is one.
     @Nullable NodeLease pollDue(long nowNanos) {
-        return size == 0 || dueNanos[0] - nowNanos > 0 ? null : remove(0);
+        if (size == 0 || dueNanos[0] - nowNanos > 0) {
+            return null;
+        }
+        NodeLease first = at(0);
+        cancel(first);
+        return first;
     }
 
     /// Moves the hole at `from` up or down to where the lease belongs, and fills it.

@@ -43,8 +43,10 @@ public final class NodeLease extends Claim {
     int era;
     /// The units that its word held when the node last looked.
     int units;
-    /// Its place among the [Deadlines].
+    /// Its place among the [Deadlines], and its neighbours there.
     int place = Deadlines.NO_PLACE;
+    @Nullable NodeLease dueBefore;
+    @Nullable NodeLease dueAfter;
     long beginNanos;
     /// Whether it ends even if the client has extended it.
     boolean forced;
