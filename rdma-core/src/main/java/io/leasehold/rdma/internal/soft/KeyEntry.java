@@ -100,7 +100,7 @@ final class KeyEntry {
         domain = newDomain;
         isWindow = type != null;
         queuePair = newQueuePair;
-        STATE.setVolatile(this, VALID | (long) (key & RemoteKey.VARIANT_MASK) << VARIANT_SHIFT);
+        STATE.setRelease(this, VALID | (long) (key & RemoteKey.VARIANT_MASK) << VARIANT_SHIFT);
     }
 
     /// Counts the caller as a user if `key` is in force.

@@ -193,7 +193,7 @@ final class RingWire implements RemoteWire {
             return false;
         }
         if (hasMessage) {
-            // The caller empties the queue before it uses the message, and this look would wait for a cache line of the peer's.
+            // The caller empties the queue before it uses what has come, and this look would wait for a cache line of the peer's.
             hasMessage = false;
             return false;
         }
@@ -208,6 +208,7 @@ final class RingWire implements RemoteWire {
             own.sends().beginHanding(polled, into);
             int left = takeIn(false);
             boolean handed = own.sends().endHanding();
+            hasMessage |= handed && !life.hasInFlight();
             if (left != NOTHING) {
                 life.deferEffects(left);
             }

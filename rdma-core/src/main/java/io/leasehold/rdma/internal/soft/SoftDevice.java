@@ -75,7 +75,6 @@ final class SoftDevice implements RdmaDevice, SoftwareDevice {
     private final Set<TcpRequest> requests = ConcurrentHashMap.newKeySet();
     private final AtomicInteger regionCount = new AtomicInteger();
     private final AtomicInteger windowCount = new AtomicInteger();
-    private final AtomicInteger boundWindows = new AtomicInteger();
     private final AtomicInteger queuePairCount = new AtomicInteger();
     private final AtomicInteger madeQueuePairs = new AtomicInteger();
     private final AtomicInteger madeStreams = new AtomicInteger();
@@ -187,7 +186,8 @@ final class SoftDevice implements RdmaDevice, SoftwareDevice {
 
     @Override
     public ResourceCounts resources() {
-        return new ResourceCounts(domains.size(), regionCount.get(), windowCount.get(), boundWindows.get(), queuePairCount.get(),
+        int boundWindows = regions.stream().mapToInt(SoftMemoryRegion::boundWindows).sum();
+        return new ResourceCounts(domains.size(), regionCount.get(), windowCount.get(), boundWindows, queuePairCount.get(),
                 completionQueues.size(), timer.threads() + holdTimer.threads() + threads.count());
     }
 
@@ -279,14 +279,6 @@ final class SoftDevice implements RdmaDevice, SoftwareDevice {
             keys.release(entry);
             windowCount.decrementAndGet();
         });
-    }
-
-    void windowBound() {
-        boundWindows.incrementAndGet();
-    }
-
-    void windowUnbound() {
-        boundWindows.decrementAndGet();
     }
 
     SoftQueuePair addQueuePair(SoftProtectionDomain domain, QueuePairOptions wanted) {

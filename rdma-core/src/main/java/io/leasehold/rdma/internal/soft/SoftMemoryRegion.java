@@ -55,6 +55,10 @@ final class SoftMemoryRegion implements MemoryRegion {
         return isHeld;
     }
 
+    int boundWindows() {
+        return Math.max(0, boundWindows.get());
+    }
+
     /// A window on this region is no longer bound.
     void release() {
         boundWindows.decrementAndGet();

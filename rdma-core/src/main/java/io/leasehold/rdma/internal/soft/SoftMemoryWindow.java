@@ -52,7 +52,6 @@ final class SoftMemoryWindow implements MemoryWindow {
         region = target;
         entry.publish(next, target.memory(), target.space(), address, lengthBytes, rights, domain, type(), typeOne ? null : binder);
         key = next;
-        domain.device().windowBound();
         return true;
     }
 
@@ -73,7 +72,6 @@ final class SoftMemoryWindow implements MemoryWindow {
             entry.awaitIdle();
             region = null;
             bound.release();
-            domain.device().windowUnbound();
         }
     }
 

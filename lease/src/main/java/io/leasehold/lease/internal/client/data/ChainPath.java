@@ -201,8 +201,8 @@ public final class ChainPath {
         }
         chain.forgetError();
         chain.prepareState(WorkChain.POSTING);
-        doorbells.increment();
         PostStatus status = chain.build(pair).post();
+        doorbells.increment();
         if (barrier > 0) {
             pair.shrink(barrier);
         }
