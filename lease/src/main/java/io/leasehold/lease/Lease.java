@@ -290,6 +290,10 @@ public final class Lease implements AutoCloseable {
         mayOutlive = true;
         // It may have ended just now without seeing that.
         extended();
+        // Others may wait for its range, and a session with many leases sweeps them seldom.
+        if (deadlineWatch == null) {
+            watchDeadline();
+        }
     }
 
     /// Has `action` run once when the session finds that the lease ended other than by [#close()], on a thread of the session; at
@@ -347,7 +351,7 @@ public final class Lease implements AutoCloseable {
     /// @param latestNodeNanos [#latestNodeNanos()], now
     void expire(long latestNodeNanos) {
         LeaseWord own = word;
-        if (own != null && own.endAt(latestNodeNanos, () -> ending.lose(Loss.EXPIRED))) {
+        if (own != null && !own.isUsable(latestNodeNanos) && own.endAt(latestNodeNanos, () -> ending.lose(Loss.EXPIRED))) {
             forget();
             if (mayOutlive) {
                 session.relinquishLater(id);

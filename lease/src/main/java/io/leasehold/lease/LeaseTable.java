@@ -16,7 +16,12 @@ import org.jspecify.annotations.Nullable;
 /// A grant and an activation may be answered in either order. The keys of the last activation are kept, so that a lease granted
 /// before it and told of after it still gets its key; a lease granted after it has a key of its generation already.
 final class LeaseTable {
+    /// On average a tick visits no more leases that live on. An operation checks its lease itself, so a late sweep only keeps garbage.
+    private static final int VISITS_A_TICK = 2048;
+
     private final SessionCore session;
+    /// Only the session's timer uses it.
+    private int ticksToSkip;
     // Guarded by this.
     private final Map<Long, Lease> live = new HashMap<>();
     private Map<Long, Integer> lastKeys = Map.of();
@@ -88,10 +93,14 @@ final class LeaseTable {
 
     /// Ends the leases whose deadline has passed.
     void sweep() {
+        if (ticksToSkip-- > 0) {
+            return;
+        }
         long latestNodeNanos = session.clock().latestNodeNanos();
         for (Lease lease : all()) {
             lease.expire(latestNodeNanos);
         }
+        ticksToSkip = size() / VISITS_A_TICK;
     }
 
     /// The leases that lie in `memory`.

@@ -9,6 +9,7 @@ import io.leasehold.testkit.Await;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -65,6 +66,19 @@ final class GrantCostTest {
             departures.add(first.id());
 
             assertThat(second.join().isLive()).isTrue();
+        }
+    }
+
+    @Test
+    void aSessionWithManyLeasesStillForgetsThoseThatHaveExpired() {
+        int many = 5_000;
+        try (MemoryNode node = MemoryNode.start(OPTIONS.withLimits(4, 2 * many, 2 * many));
+                Session session = Session.connect(node.address(), SessionOptions.defaults())) {
+            RemoteAddress address = session.allocate(64);
+            session.acquireAll(Collections.nCopies(many, LeaseRequest.read(address, 64, TERM)));
+            session.acquire(LeaseRequest.read(address, 64, Duration.ofMillis(500)));
+
+            Await.until(TERM, "only the long leases are left", () -> session.counts().leases() == many);
         }
     }
 
