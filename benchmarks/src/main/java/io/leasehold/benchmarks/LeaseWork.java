@@ -37,6 +37,8 @@ public enum LeaseWork {
     EXTEND("extend", 1),
     /// A lease granted with one request, and relinquished with another.
     GRANT("grant + relinquish", 1),
+    /// The same, but the release travels with the next request.
+    GRANT_CARRYING("grant + relinquish, in one request", 1),
     /// 16 leases on 16 ranges granted with one doorbell, and relinquished together.
     GRANTS_16("grant + relinquish, batches of 16", 16),
     GRANTS_64("grant + relinquish, batches of 64", 64);
@@ -120,6 +122,10 @@ public enum LeaseWork {
             case GRANT -> {
                 LeaseRequest request = LeaseRequest.read(memory, RANGE_BYTES, TERM);
                 yield () -> session.acquire(request).close();
+            }
+            case GRANT_CARRYING -> {
+                LeaseRequest request = LeaseRequest.read(memory, RANGE_BYTES, TERM);
+                yield () -> session.acquire(request).relinquishLater();
             }
             case GRANTS_16, GRANTS_64 -> {
                 List<LeaseRequest> requests = IntStream.range(0, count)

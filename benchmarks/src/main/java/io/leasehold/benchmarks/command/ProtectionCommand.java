@@ -59,7 +59,7 @@ public final class ProtectionCommand implements Callable<Integer> {
     private static final long MEGABYTES_WITHOUT_MAPS = 16;
     private static final List<LeaseWork> TRANSFERS = List.of(LeaseWork.READ, LeaseWork.READS_64);
     private static final List<LeaseWork> LEASES = List.of(LeaseWork.READ, LeaseWork.READS_64, LeaseWork.COMPARE_AND_SWAP,
-            LeaseWork.EXTEND, LeaseWork.GRANT, LeaseWork.GRANTS_64);
+            LeaseWork.EXTEND, LeaseWork.GRANT, LeaseWork.GRANT_CARRYING, LeaseWork.GRANTS_64);
 
     @Mixin
     private final RunOptions run = new RunOptions(ROUNDS);
@@ -138,7 +138,13 @@ public final class ProtectionCommand implements Callable<Integer> {
         if (parts.contains(Part.APPLICATIONS)) {
             trials.addAll(ApplicationTrials.of(setup, subject(Protection.NONE), link));
         }
-        return trials;
+        return trials.stream().map(trial -> trial.inStage(stage(trial.cell()))).toList();
+    }
+
+    /// A map that waits for seconds between its turns gives up its leases and is compacted, on the cores of whatever is measured then. So
+    /// the maps come last, one length of values after the other.
+    private int stage(Cell cell) {
+        return workloads.values().stream().filter(bytes -> cell.parts().contains(bytes + " B")).findAny().orElse(0);
     }
 
     private void addRegions(RunOptions.Setup setup, long megabytes, List<Trial> trials) throws Exception {
@@ -236,6 +242,8 @@ public final class ProtectionCommand implements Callable<Integer> {
                         results.advantage(ApplicationTrials.ON_WINDOWS, none, queries, Metric.RATE)),
                 Bar.atMost("one grant with its release: at most 6 READs (goal 3)", 6, List.of(cell(LeaseWork.GRANT)),
                         cell -> results.ratio(LEASE, cell, LEASE, read, Metric.P50)),
+                Bar.told("the same if the release travels with the next request", cell(LeaseWork.GRANT_CARRYING),
+                        results.ratio(LEASE, cell(LeaseWork.GRANT_CARRYING), LEASE, read, Metric.P50)),
                 Bar.told("one bare request with its response, in READs", REQUEST,
                         results.ratio(BARE_REQUEST, REQUEST, LEASE, read, Metric.P50)),
                 Bar.atMost("grants in batches of 64: at most 1.5 READs for each lease (goal 1)", 1.5, List.of(grants),

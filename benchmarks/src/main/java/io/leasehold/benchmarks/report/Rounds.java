@@ -6,6 +6,7 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /// Runs trials in interleaved rounds: in each, all cells, and in each cell all subjects one right after the other, so that what
@@ -64,9 +65,17 @@ public final class Rounds {
         long nanos = turn.toNanos();
         Results results = new Results();
         progress.begin(warmUp.toNanos() * groupSizes().size() + (long) trials.size() * (rounds + 1) * nanos);
-        warmUp(warmUp.toNanos(), nanos);
+        for (List<Trial> stage : trials.stream().collect(Collectors.groupingBy(Trial::stage, TreeMap::new, Collectors.toList())).values()) {
+            warmUp(stage, warmUp.toNanos(), nanos);
+            run(stage, nanos, results);
+        }
+        progress.end();
+        return results;
+    }
+
+    private void run(List<Trial> stage, long nanos, Results results) throws Exception {
         for (int round = 0; round <= rounds; round++) {
-            for (Trial trial : order(round)) {
+            for (Trial trial : order(stage, round)) {
                 if (round == 0) {
                     warmUp(trial, nanos);
                 } else {
@@ -75,17 +84,15 @@ public final class Rounds {
                 }
             }
         }
-        progress.end();
-        return results;
     }
 
     /// In turns as long as those that follow, or shorter if that is all.
-    private void warmUp(long nanosEach, long turnNanos) throws Exception {
+    private void warmUp(List<Trial> stage, long nanosEach, long turnNanos) throws Exception {
         Map<List<String>, Long> sizes = groupSizes();
         boolean isOver = nanosEach == 0;
         for (long before = 0; !isOver; before += turnNanos) {
             isOver = true;
-            for (Trial trial : order(0)) {
+            for (Trial trial : order(stage, 0)) {
                 long left = nanosEach / sizes.get(group(trial)) - before;
                 if (left > 0) {
                     warmUp(trial, Math.min(left, turnNanos));
@@ -109,9 +116,9 @@ public final class Rounds {
         return trials.stream().collect(Collectors.groupingBy(Rounds::group, Collectors.counting()));
     }
 
-    /// All trials in the order of a round.
-    private List<Trial> order(int round) {
-        Map<Cell, List<Trial>> cells = trials.stream().collect(
+    /// The trials of a stage in the order of a round.
+    private static List<Trial> order(List<Trial> stage, int round) {
+        Map<Cell, List<Trial>> cells = stage.stream().collect(
                 Collectors.groupingBy(Trial::cell, LinkedHashMap::new, Collectors.toCollection(ArrayList::new)));
         cells.values().forEach(together -> {
             Collections.rotate(together, round - 1);

@@ -1,7 +1,17 @@
 package io.leasehold.benchmarks.report;
 
 /// One subject in one cell: what is run once a round.
-public record Trial(String subject, Cell cell, Body body) {
+///
+/// @param stage the trials of one stage finish all their rounds before the next stage begins
+public record Trial(String subject, Cell cell, Body body, int stage) {
+    public Trial(String subject, Cell cell, Body body) {
+        this(subject, cell, body, 0);
+    }
+
+    public Trial inStage(int number) {
+        return new Trial(subject, cell, body, number);
+    }
+
     /// What is measured.
     public interface Body {
         /// Runs for about so long and tells what it found.

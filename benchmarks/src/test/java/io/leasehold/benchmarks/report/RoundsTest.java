@@ -42,6 +42,12 @@ final class RoundsTest {
         assertThat(ran).containsExactly("yA", "xA", "yB", "xB", "xA", "yA", "xB", "yB", "yA", "xA", "yB", "xB");
     }
 
+    @Test
+    void aStageFinishesBeforeTheNextBegins() throws Exception {
+        new Rounds(List.of(trial("x", "B").inStage(1), trial("x", "A")), 2, progress).run(Duration.ZERO, Duration.ofMillis(20));
+        assertThat(ran).containsExactly("xA", "xA", "xA", "xB", "xB", "xB");
+    }
+
     /// Among three, each comes after each other one equally often.
     @Test
     void whoFollowsWhomChanges() throws Exception {
