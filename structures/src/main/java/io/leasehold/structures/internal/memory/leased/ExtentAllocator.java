@@ -1,5 +1,6 @@
 package io.leasehold.structures.internal.memory.leased;
 
+import com.google.common.collect.ObjectArrays;
 import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.Extent;
@@ -135,14 +136,18 @@ final class ExtentAllocator {
             fitting = following.pollFirst();
         }
         if (fitting == null) {
+            relinquishFilled();
             following.addAll(obtain(size));
             fitting = following.removeFirst();
+        } else if (preferredBytes <= USUAL_EXTENT_BYTES) {
+            // A quick writer leaves that to its next request, since each message wakes threads at both ends.
+            relinquishFilled();
         }
         List<Extent> rest = rest();
         next = fitting.start;
         end = fitting.end;
         if (isLeased) {
-            hold(fitting);
+            written = ObjectArrays.concat(written, fitting);
         }
         rest.forEach(retirements::add);
     }
@@ -253,8 +258,8 @@ final class ExtentAllocator {
         return writable;
     }
 
-    /// Has blocks cut from `fresh`, and relinquishes the leases of extents in which none is being written any more.
-    private void hold(Writable fresh) {
+    /// Relinquishes the leases of extents in which no block is being written any more.
+    private void relinquishFilled() {
         Writable[] before = written;
         int first = before.length;
         long behind = 0;
@@ -264,9 +269,7 @@ final class ExtentAllocator {
         for (int i = 0; i < first; i++) {
             before[i].relinquish();
         }
-        Writable[] now = Arrays.copyOfRange(before, first, before.length + 1);
-        now[now.length - 1] = fresh;
-        written = now;
+        written = Arrays.copyOfRange(before, first, before.length);
     }
 
     /// Makes sure that what is left of the extent is under a write lease. Only what is left: earlier blocks may have been
