@@ -52,7 +52,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// What `bench protection`, `recovery` and `scaling` run does what it says, in one process.
 final class BaselineTest {
     private static final long NANOS = 20_000_000;
-    private static final Set<LeaseWork> GRANTS = EnumSet.of(LeaseWork.GRANT, LeaseWork.GRANTS_16, LeaseWork.GRANTS_64);
+    private static final Set<LeaseWork> GRANTS =
+            EnumSet.of(LeaseWork.GRANT, LeaseWork.GRANT_CARRYING, LeaseWork.GRANTS_16, LeaseWork.GRANTS_64);
 
     private static MemoryNode node() {
         return MemoryNode.start(NodeOptions.ofMemory(64 << 20).withDevice(DeviceOptions.soft().withMaxWindows(1 << 17)));
