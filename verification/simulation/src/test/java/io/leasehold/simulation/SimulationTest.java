@@ -75,6 +75,13 @@ final class SimulationTest {
                 .map(line -> Long.valueOf(line.substring(label.length()).strip().replace(",", ""))).toList();
     }
 
+    /// The node reuses leases and windows, which must not hide that one has leaked.
+    @Test
+    void leaksAreFound() throws Exception {
+        assertThat(simulate(0, "--faults", "--plant", "a window leaks", "--seeds", "5")).contains("left behind");
+        assertThat(simulate(0, "--faults", "--plant", "a range stays locked", "--seeds", "5")).contains("0 planted faults were not found");
+    }
+
     @Test
     void aPlantedFaultIsFound_andReplayed() throws Exception {
         String found = simulate(1, "--plant", "leases overlap", "--scenario", "exclusive");

@@ -21,7 +21,6 @@ final class WindowBacking implements Backing {
     private final ChainRunner chains;
     // The rows of lease words, as windows are bound to them.
     private final Map<Grantee, MemoryRegion> rows = new HashMap<>();
-    private int inUse;
 
     WindowBacking(WindowMemory memory, int thread, ChainRunner chains) {
         this.memory = memory;
@@ -37,7 +36,6 @@ final class WindowBacking implements Backing {
             throw new RefusedException(Reason.OUT_OF_WINDOWS,
                     "the node's device has no window left; raise maxWindows of its DeviceOptions");
         }
-        inUse++;
         return window;
     }
 
@@ -68,7 +66,6 @@ final class WindowBacking implements Backing {
         } else if (!memory.windows.discard(window)) {
             return false;
         }
-        inUse--;
         return true;
     }
 
@@ -114,7 +111,8 @@ final class WindowBacking implements Backing {
 
     @Override
     public int inUse() {
-        return inUse;
+        // Windows move between the threads' shelves, so the first thread counts for all.
+        return thread == 0 ? memory.windows.inUse() : 0;
     }
 
     @Override

@@ -153,6 +153,17 @@ final class WindowPool implements AutoCloseable {
         return true;
     }
 
+    /// How many windows are on no shelf, leaked ones included.
+    int inUse() {
+        int count = made.get();
+        for (ArrayDeque<Window> shelf : shelves) {
+            synchronized (shelf) {
+                count -= shelf.size();
+            }
+        }
+        return count;
+    }
+
     /// Frees the windows that are not in use.
     @Override
     public void close() {

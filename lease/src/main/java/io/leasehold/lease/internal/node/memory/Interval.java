@@ -7,7 +7,7 @@ public abstract class Interval {
     long id;
     long start;
     long end;
-    /// The greatest end in its subtree.
+    /// The greatest end in its subtree, or 0 while it is in no index.
     long endMax;
     @Nullable Interval left;
     @Nullable Interval right;
@@ -29,6 +29,9 @@ public abstract class Interval {
     protected final void setRange(long offset, long lengthBytes) {
         if (lengthBytes < 1) {
             throw new IllegalArgumentException("the range at " + offset + " is empty");
+        }
+        if (endMax != 0) {
+            throw new IllegalStateException("the range at " + start + " is still claimed");
         }
         start = offset;
         end = offset + lengthBytes;

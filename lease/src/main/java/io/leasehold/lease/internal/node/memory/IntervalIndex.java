@@ -35,6 +35,7 @@ final class IntervalIndex<E extends Interval> {
         root = delete(root, interval);
         interval.left = null;
         interval.right = null;
+        interval.endMax = 0;
         size--;
     }
 
