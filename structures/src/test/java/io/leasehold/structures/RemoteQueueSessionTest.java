@@ -11,6 +11,7 @@ import io.leasehold.lease.SessionOptions;
 import io.leasehold.structures.internal.memory.leased.LeaseTerms;
 import io.leasehold.structures.internal.memory.leased.LeasedMemory;
 import io.leasehold.structures.internal.queue.layout.QueueShape;
+import io.leasehold.testkit.Await;
 import io.leasehold.testkit.RunSeed;
 import io.leasehold.testkit.history.FifoQueue;
 import io.leasehold.testkit.history.History;
@@ -184,9 +185,8 @@ final class RemoteQueueSessionTest {
                     outcome.set(e);
                 }
             });
-            while (waiter.getState() != Thread.State.TIMED_WAITING) {
-                Thread.onSpinWait();
-            }
+            Await.until(Duration.ofSeconds(30), "the taker waits",
+                    () -> waiter.getState() == Thread.State.WAITING || waiter.getState() == Thread.State.TIMED_WAITING);
             waiter.interrupt();
             waiter.join();
             assertThat(outcome.get()).isInstanceOf(InterruptedException.class);
