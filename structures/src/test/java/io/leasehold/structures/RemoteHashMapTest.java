@@ -7,6 +7,7 @@ import io.leasehold.lease.CapacityException;
 import io.leasehold.structures.internal.map.layout.MapRoot;
 import io.leasehold.structures.internal.memory.SimulatedMemory;
 import io.leasehold.structures.internal.memory.WatchedMemory;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Iterator;
@@ -16,6 +17,7 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -401,10 +403,14 @@ class RemoteHashMapTest {
     @Test
     void countsWhatConcurrentThreadsDo() throws InterruptedException {
         List<Thread> threads = new ArrayList<>();
+        // Threads that wait for a descheduled one use up ten simulated seconds in half a real one.
+        Supplier<RemoteHashMap<String, String>> patient = () ->
+                RemoteHashMap.on(world.client(), "world", Codec.UTF_8, Codec.UTF_8, MapWorld.OPTIONS.withTimeout(Duration.ofMinutes(30)));
+        RemoteHashMap<String, String> shared = patient.get();
         for (int t = 0; t < 4; t++) {
-            RemoteHashMap<String, String> own = t % 2 == 0 ? map : world.open();
+            RemoteHashMap<String, String> own = t % 2 == 0 ? shared : patient.get();
             int first = t * 100;
-            threads.add(Thread.ofVirtual().start(() -> {
+            threads.add(Thread.ofPlatform().start(() -> {
                 for (int i = first; i < first + 150; i++) {
                     own.put("key " + i, "value");
                     own.merge("sum", "x", String::concat);
