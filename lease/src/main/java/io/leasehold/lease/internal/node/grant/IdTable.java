@@ -29,7 +29,7 @@ public final class IdTable<E> {
 
     /// Adds an element whose id is new.
     public void add(E element) {
-        if (++size > slots.length / 2) {
+        if (++size > slots.length / 4 * 3) {
             @Nullable E[] old = slots;
             slots = newSlots(2 * old.length);
             Arrays.stream(old).filter(Objects::nonNull).forEach(this::put);
