@@ -39,8 +39,6 @@ final class RingWire implements RemoteWire {
     /// How long the thread naps while others poll: longer from nap to nap, for each takes a core from them for a moment.
     private static final long NAP_MIN_NANOS = 100_000;
     private static final long NAP_MAX_NANOS = 400_000;
-    /// Where acknowledgements are held, a response that matters has a poller, who wakes the thread before it parks.
-    private static final long HOLDING_NAP_MAX_NANOS = 1_600_000;
     /// So many looks of pollers during a nap mean that they go on polling.
     private static final int STEADY_LOOKS = 2;
     /// Yields in which whoever holds the lock mostly lets it go.
@@ -494,7 +492,7 @@ final class RingWire implements RemoteWire {
             distrustNanos = busyNanos + DISTRUST_NANOS;
         }
         wasLeft = isLeft && !wasLeft;
-        napNanos = isLeft ? NAP_MIN_NANOS : Math.min(own.holdsAcknowledgements ? HOLDING_NAP_MAX_NANOS : NAP_MAX_NANOS, 2 * napNanos);
+        napNanos = isLeft ? NAP_MIN_NANOS : Math.min(NAP_MAX_NANOS, 2 * napNanos);
     }
 
     private void sleep() {
