@@ -3,13 +3,12 @@ package io.leasehold.lease;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.rdma.DeviceOptions;
+import io.leasehold.testsupport.Ports;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintStream;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -113,10 +112,7 @@ final class NodeMainTest {
     @ParameterizedTest
     @ValueSource(strings = {"--conf FILE --node 1", "--conf FILE --host ADDRESS", "--node 1 --host ADDRESS"})
     void listensAtTheAddressOfItsLineOrOption(String options, @TempDir Path folder) throws IOException {
-        String address;
-        try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            address = "127.0.0.1:" + free.getLocalPort();
-        }
+        String address = "127.0.0.1:" + Ports.unused();
         Path file = Files.writeString(folder.resolve("cluster.conf"), "127.0.0.2 7471 memory\n" + address + " memory\n");
         assertThat(runWith(file, options.replace("ADDRESS", address))).as("%s", err).isZero();
         assertThat(out.toString(StandardCharsets.UTF_8)).startsWith("leasehold node 1 at soft:" + address + "/").contains("16 MiB");

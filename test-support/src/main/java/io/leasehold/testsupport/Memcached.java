@@ -2,7 +2,6 @@ package io.leasehold.testsupport;
 
 import java.io.IOException;
 import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -35,11 +34,7 @@ public final class Memcached implements AutoCloseable {
     ///
     /// @param options more options for memcached
     public static Memcached start(String... options) throws IOException {
-        int port;
-        try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            port = free.getLocalPort();
-        }
-        return new Memcached("127.0.0.1", port, options);
+        return new Memcached("127.0.0.1", Ports.unused(), options);
     }
 
     /// Starts a second server at the same port of another loopback address.
