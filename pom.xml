@@ -282,7 +282,7 @@
             <artifactId>maven-javadoc-plugin</artifactId>
             <executions><execution><goals><goal>jar</goal></goals></execution></executions>
             <configuration>
-              <excludePackageNames>*.internal:*.internal.*</excludePackageNames>
+              <excludePackageNames>*.internal:*.internal.*:io.leasehold.rdma.text:io.leasehold.replication.*</excludePackageNames>
               <doclint>none</doclint>
               <quiet>true</quiet>
               <detectOfflineLinks>false</detectOfflineLinks>

@@ -1,5 +1,6 @@
 package io.leasehold.rdma;
 
+import io.leasehold.rdma.internal.shared.Threads;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -71,7 +72,7 @@ final class MemcachedLink implements AutoCloseable {
     private synchronized CompletableFuture<?> resolveInBackground() {
         suspect = false;
         if (resolution.isDone()) {
-            resolution = CompletableFuture.runAsync(this::resolve, Thread.ofPlatform().daemon().name("leasehold-resolve")::start);
+            resolution = CompletableFuture.runAsync(this::resolve, Threads.daemon("leasehold-resolve")::start);
         }
         return resolution;
     }

@@ -1,6 +1,7 @@
 package io.leasehold.rdma;
 
 import io.leasehold.rdma.internal.BarrierRecord;
+import io.leasehold.rdma.internal.shared.Threads;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -71,7 +72,7 @@ final class MemcachedRendezvous implements Rendezvous {
         this.timeout = timeout;
         this.lapse = lapse;
         this.link = link;
-        refresher = Thread.ofPlatform().daemon().name("leasehold-rendezvous-refresh").unstarted(this::refreshUntilClosed);
+        refresher = Threads.daemon("leasehold-rendezvous-refresh").unstarted(this::refreshUntilClosed);
     }
 
     /// Connects to the server.
@@ -105,7 +106,7 @@ final class MemcachedRendezvous implements Rendezvous {
     /// Resolves and connects once, without spymemcached, which would try for ever and say nothing.
     private static InetSocketAddress reach(MemcachedConf conf, MemcachedLink.Resolver resolver, Deadline deadline) {
         CompletableFuture<InetSocketAddress> reached = new CompletableFuture<>();
-        Thread.ofPlatform().daemon().name("leasehold-rendezvous-connect").start(() -> {
+        Threads.daemon("leasehold-rendezvous-connect").start(() -> {
             try (Socket socket = new Socket()) {
                 InetSocketAddress address = new InetSocketAddress(resolver.resolve(conf.host())[0], conf.port());
                 socket.connect(address, Math.clamp(TimeUnit.NANOSECONDS.toMillis(deadline.remainingNanos()), 1, 1 << 30));

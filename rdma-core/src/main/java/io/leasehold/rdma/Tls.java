@@ -2,9 +2,9 @@ package io.leasehold.rdma;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.leasehold.rdma.internal.tls.Handshake;
 import io.leasehold.rdma.internal.tls.Keys;
 import io.leasehold.rdma.internal.tls.Pem;
+import io.leasehold.rdma.internal.tls.Principals;
 import io.leasehold.rdma.internal.tls.ServerCertificate;
 import io.leasehold.rdma.text.FileWatch;
 import java.lang.System.Logger.Level;
@@ -44,7 +44,6 @@ public final class Tls {
     public static final Tls NONE = new Tls(null, new AtomicReference<>(Map.of()), Sources.NONE, null);
     private static final System.Logger LOG = System.getLogger(Tls.class.getName());
     private static final int TOKEN_BYTES_MIN = 16;
-    private static final int PRINCIPAL_BYTES_MAX = 255;
 
     /// `null` for [#NONE]. A watch replaces what it holds, and also the map of principals.
     private final @Nullable AtomicReference<Keys> keys;
@@ -102,7 +101,7 @@ public final class Tls {
     /// The principal that the device's own certificate stands for, if it has a common name.
     public Optional<String> commonName() {
         try {
-            return hasCertificate() ? Optional.of(Handshake.commonName(keys().get().chain().getFirst())) : Optional.empty();
+            return hasCertificate() ? Optional.of(Principals.commonName(keys().get().chain().getFirst())) : Optional.empty();
         } catch (SSLException _) {
             return Optional.empty();
         }
@@ -216,13 +215,13 @@ public final class Tls {
 
     /// Whether an authenticated principal may have this name: 1 to 255 bytes without control characters.
     public static boolean isPrincipal(String name) {
-        return !name.isEmpty() && name.getBytes(UTF_8).length <= PRINCIPAL_BYTES_MAX && name.chars().noneMatch(Character::isISOControl);
+        return Principals.isName(name);
     }
 
     private static String checkToken(String secret) {
         int bytes = secret.getBytes(UTF_8).length;
-        if (bytes < TOKEN_BYTES_MIN || bytes > Handshake.TEXT_BYTES_MAX) {
-            throw new IllegalArgumentException("a token must have " + TOKEN_BYTES_MIN + " to " + Handshake.TEXT_BYTES_MAX
+        if (bytes < TOKEN_BYTES_MIN || bytes > Principals.TEXT_BYTES_MAX) {
+            throw new IllegalArgumentException("a token must have " + TOKEN_BYTES_MIN + " to " + Principals.TEXT_BYTES_MAX
                     + " bytes; make one with `openssl rand -hex 24`");
         }
         return secret;

@@ -1,5 +1,6 @@
 package io.leasehold.rdma.internal;
 
+import io.leasehold.rdma.internal.shared.Threads;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -16,12 +17,12 @@ public final class DeviceThreads {
 
     /// A virtual thread that runs `task`, not yet started.
     public Thread newVirtual(String name, Runnable task) {
-        return Thread.ofVirtual().name(name).unstarted(counted(task));
+        return Threads.virtual(name).unstarted(counted(task));
     }
 
     /// A platform thread that runs `task`, not yet started.
     public Thread newPlatform(String name, Runnable task) {
-        return Thread.ofPlatform().daemon().name(name).unstarted(counted(task));
+        return Threads.daemon(name).unstarted(counted(task));
     }
 
     /// Runs `task` on a new platform thread.

@@ -1,5 +1,6 @@
 package io.leasehold.rdma.text;
 
+import io.leasehold.rdma.internal.shared.Threads;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.System.Logger.Level;
@@ -48,7 +49,7 @@ public final class FileWatch implements AutoCloseable {
     /// Starts to watch on a thread of its own, if there are files.
     public synchronized void start() {
         if (!subjects.isEmpty()) {
-            Thread.ofPlatform().daemon().name("leasehold-file-watch").start(this::run);
+            Threads.daemon("leasehold-file-watch").start(this::run);
         }
     }
 

@@ -1,5 +1,6 @@
 package io.leasehold.rdma.internal.soft;
 
+import io.leasehold.rdma.internal.shared.Threads;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -18,7 +19,7 @@ public final class NativeMemory {
     /// All of it. A constant, so that the compiler folds its bounds and its (everlasting) scope away.
     static final MemorySegment ALL = all();
     /// Some thread that is none of the user's; it never runs.
-    private static final Thread STRANGER = Thread.ofPlatform().unstarted(() -> { });
+    private static final Thread STRANGER = Threads.daemon("leasehold-stranger").unstarted(() -> { });
     private static final VarHandle WORD = ValueLayout.JAVA_LONG.varHandle();
     private static final VarHandle HALF_WORD = ValueLayout.JAVA_INT.varHandle();
     private static final int WORD_BYTES = Long.BYTES;

@@ -22,6 +22,7 @@ import io.leasehold.rdma.Tls;
 import io.leasehold.rdma.internal.AsyncEvents;
 import io.leasehold.rdma.internal.DeviceThreads;
 import io.leasehold.rdma.internal.NicClock;
+import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.rdma.internal.stream.ByteStream;
 import io.leasehold.rdma.internal.stream.SoftwareDevice;
 import java.io.IOException;
@@ -96,7 +97,7 @@ final class SoftDevice implements RdmaDevice, SoftwareDevice {
         // Linking the native functions takes about 100 ms, in which the caller can set up its session. If there is no other link, a
         // failure has to be reported here.
         ringDirectory = options.links().contains(Link.SHARED_MEMORY) && options.links().size() > 1
-                ? CompletableFuture.supplyAsync(() -> openRings(options), Thread.ofPlatform().daemon().name("leasehold-open-rings")::start)
+                ? CompletableFuture.supplyAsync(() -> openRings(options), Threads.daemon("leasehold-open-rings")::start)
                 : CompletableFuture.completedFuture(openRings(options));
         lastPort = options.port();
         var random = new SecureRandom();

@@ -2,6 +2,7 @@ package io.leasehold.rdma.internal.soft;
 
 import io.leasehold.rdma.Yielding;
 import io.leasehold.rdma.internal.NicClock;
+import io.leasehold.rdma.internal.shared.Threads;
 import java.io.IOException;
 import java.nio.channels.ClosedChannelException;
 import java.nio.channels.SelectableChannel;
@@ -105,7 +106,7 @@ final class WireLoop {
 
     WireLoop(String name) throws IOException {
         selector = Selector.open();
-        thread = Thread.ofPlatform().daemon().name(name).start(this::run);
+        thread = Threads.daemon(name).start(this::run);
     }
 
     /// Calls nothing of `wire`, which may still be under construction.

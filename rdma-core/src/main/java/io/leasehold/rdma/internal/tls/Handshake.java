@@ -13,13 +13,10 @@ import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.Comparator;
-import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import javax.naming.InvalidNameException;
-import javax.naming.ldap.LdapName;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLHandshakeException;
@@ -33,7 +30,6 @@ import javax.net.ssl.SSLPeerUnverifiedException;
 public final class Handshake {
     /// What a listener with TLS tells a peer without, in the provider's own protocol.
     public static final String TLS_REQUIRED = "the node requires TLS; connect with its CA, and with a token or a certificate";
-    public static final int TEXT_BYTES_MAX = 1024;
     private static final System.Logger LOG = System.getLogger(Handshake.class.getName());
     private static final Duration LOG_INTERVAL = Duration.ofSeconds(1);
     private static final AtomicLong NEXT_LOG_NANOS = new AtomicLong(NicClock.nanos());
@@ -154,7 +150,7 @@ public final class Handshake {
                 String principal = tls.principalOf(token).orElseThrow(() -> new SSLException("the token is unknown"));
                 socket.authenticateAs(principal, tls.admission(principal, token));
             } else if (tls.authenticates()) {
-                String principal = commonName(validCertificate(engine));
+                String principal = Principals.commonName(validCertificate(engine));
                 BooleanSupplier admission =
                         tls.admission(Stream.of(engine.getSession().getPeerCertificates()).map(X509Certificate.class::cast).toList());
                 if (!admission.getAsBoolean()) {
@@ -182,20 +178,9 @@ public final class Handshake {
         }
     }
 
-    /// The principal that a certificate stands for: the most specific common name of its subject.
-    public static String commonName(X509Certificate certificate) throws SSLException {
-        try {
-            Optional<String> name = new LdapName(certificate.getSubjectX500Principal().getName()).getRdns().reversed().stream()
-                    .filter(part -> part.getType().equalsIgnoreCase("CN")).map(part -> String.valueOf(part.getValue())).findFirst();
-            return name.filter(Tls::isPrincipal).orElseThrow(() -> new SSLException("the certificate has no CN of 1 to 255 bytes"));
-        } catch (InvalidNameException e) {
-            throw new SSLException("the subject of the certificate is malformed", e);
-        }
-    }
-
     /// Waits until a peer that was refused has closed its end. Closing with input unread could keep the reason from reaching it.
     public static void linger(Socket plain, long deadlineNanos) {
-        byte[] sink = new byte[TEXT_BYTES_MAX];
+        byte[] sink = new byte[Principals.TEXT_BYTES_MAX];
         try {
             plain.shutdownOutput();
             for (int drained = 0, count = 0; count >= 0 && drained < DRAINED_BYTES_MAX; drained += count) {
@@ -214,7 +199,7 @@ public final class Handshake {
 
     private static String read(TlsSocket socket, long deadlineNanos) throws IOException {
         int length = Short.toUnsignedInt(ByteBuffer.wrap(readFully(socket, Short.BYTES, deadlineNanos)).getShort());
-        if (length > TEXT_BYTES_MAX) {
+        if (length > Principals.TEXT_BYTES_MAX) {
             throw new SSLException("the peer does not speak Leasehold's protocol within TLS");
         }
         return new String(readFully(socket, length, deadlineNanos), UTF_8);

@@ -114,7 +114,7 @@ public final class Keys {
         try {
             trust.checkClientTrusted(chain.toArray(X509Certificate[]::new), ANY_KEY_EXCHANGE);
             trust.checkServerTrusted(chain.toArray(X509Certificate[]::new), ANY_KEY_EXCHANGE);
-            return Handshake.commonName(chain.getFirst()).equals(principal) ? Optional.empty() : Optional.of("its CN is not " + principal);
+            return Principals.commonName(chain.getFirst()).equals(principal) ? Optional.empty() : Optional.of("its CN is not " + principal);
         } catch (CertificateException | SSLException e) {
             return Optional.of(String.valueOf(e.getMessage()));
         }

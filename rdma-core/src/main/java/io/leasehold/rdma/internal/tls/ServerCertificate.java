@@ -91,7 +91,7 @@ public final class ServerCertificate {
     private static List<String> hostNames(X509Certificate certificate) throws CertificateParsingException {
         List<String> listed = names(certificate, DNS_NAME);
         try {
-            return listed.isEmpty() ? List.of(Handshake.commonName(certificate)) : listed;
+            return listed.isEmpty() ? List.of(Principals.commonName(certificate)) : listed;
         } catch (SSLException _) {
             return List.of();
         }

@@ -3,6 +3,7 @@ package io.leasehold.rdma.internal.verbs;
 import io.leasehold.rdma.RdmaError;
 import io.leasehold.rdma.RdmaException;
 import io.leasehold.rdma.internal.NicClock;
+import io.leasehold.rdma.internal.shared.Threads;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -180,7 +181,7 @@ public final class CmChannel implements AutoCloseable {
 
     private void startWatching() {
         if (!watched) {
-            Thread.ofPlatform().daemon().name("leasehold-rdma-cm-events").start(this::watch);
+            Threads.daemon("leasehold-rdma-cm-events").start(this::watch);
             watched = true;
             users++;
         }
