@@ -69,12 +69,6 @@
       <artifactId>guava-testlib</artifactId>
       <scope>test</scope>
     </dependency>
-    <!-- The rules of the architecture, as tests. -->
-    <dependency>
-      <groupId>com.tngtech.archunit</groupId>
-      <artifactId>archunit</artifactId>
-      <scope>test</scope>
-    </dependency>
     <!-- Unit tests. -->
     <dependency>
       <groupId>org.junit.jupiter</groupId>

@@ -16,6 +16,7 @@ module io.leasehold.structures {
     exports io.leasehold.structures.internal.map to io.leasehold.replication;
     exports io.leasehold.structures.internal.replicated to io.leasehold.replication;
     exports io.leasehold.structures.internal.replicated.protocol to io.leasehold.replication;
+    exports io.leasehold.structures.internal.retry to io.leasehold.replication;
     exports io.leasehold.structures.internal.value to io.leasehold.replication;
 
     provides io.leasehold.lease.internal.resident.ResidentProvider with io.leasehold.structures.internal.provider.StructureProvider;

@@ -1,6 +1,9 @@
 package io.leasehold.lease;
 
 import io.leasehold.lease.internal.client.control.ControlCall;
+import io.leasehold.lease.internal.client.session.ResumableSession.Hold;
+import io.leasehold.lease.internal.client.session.SessionCore;
+import io.leasehold.lease.internal.client.session.SessionNodes;
 import io.leasehold.lease.internal.protocol.AccessBits;
 import io.leasehold.lease.internal.protocol.ControlCodec;
 import io.leasehold.lease.internal.protocol.ControlMessage.Acquire;
@@ -49,20 +52,20 @@ final class Acquisition {
     /// @param allocation the id of the heap or named memory in which the node must find the ranges, if any
     static List<Lease> all(SessionNodes nodes, List<LeaseRequest> requests, boolean wholeChunk, OptionalLong allocation) {
         if (!requests.isEmpty()) {
-            try (SessionHold hold = nodes.at(requests.getFirst().address().node()).resumable().hold()) {
+            try (Hold hold = nodes.at(requests.getFirst().address().node()).resumable().hold()) {
                 if (togetherUntil(hold.core(), requests, 0) == requests.size()) {
                     return of(hold.core(), requests, wholeChunk, allocation).perform();
                 }
             }
         }
-        List<SessionHold> holds = new ArrayList<>();
+        List<Hold> holds = new ArrayList<>();
         try {
             return all(node -> {
                 holds.add(nodes.at(node).resumable().hold());
                 return holds.getLast().core();
             }, requests, wholeChunk, allocation);
         } finally {
-            holds.forEach(SessionHold::close);
+            holds.forEach(Hold::close);
         }
     }
 
@@ -99,8 +102,8 @@ final class Acquisition {
     static void relinquishAll(List<Lease> leases) {
         Map<SessionCore, List<Long>> byNode = new LinkedHashMap<>();
         for (Lease lease : List.copyOf(leases)) {
-            if (lease.leave()) {
-                byNode.computeIfAbsent(lease.session(), _ -> new ArrayList<>()).add(lease.id());
+            if (lease.held.leave()) {
+                byNode.computeIfAbsent(lease.held.session(), _ -> new ArrayList<>()).add(lease.held.id());
             }
         }
         byNode.forEach(SessionCore::relinquish);
@@ -163,7 +166,7 @@ final class Acquisition {
 
     /// Asks for `request` as an upgrade of `base`.
     static Lease upgrade(Lease base, LeaseRequest request) {
-        return one(base.session(), "upgrade", request, new Upgrade(base.id(), AccessBits.mask(request.rights()), request.mode(),
+        return one(base.held.session(), "upgrade", request, new Upgrade(base.held.id(), AccessBits.mask(request.rights()), request.mode(),
                 SystemClock.nanosOf(request.term()), SystemClock.nanosOf(request.patience())));
     }
 
@@ -245,7 +248,7 @@ final class Acquisition {
 
     private static Lease granted(SessionCore core, Granted granted, LeaseRequest request) {
         core.activity().grants.increment();
-        return core.leases().granted(granted, request.rights(), request.mode(),
-                request.autoExtend() ? SystemClock.nanosOf(request.term()) : 0);
+        return new Lease(core.leases().granted(granted, request.rights(), request.mode(),
+                request.autoExtend() ? SystemClock.nanosOf(request.term()) : 0));
     }
 }

@@ -5,6 +5,7 @@ import io.leasehold.lease.internal.client.data.ChainWaiter;
 import io.leasehold.lease.internal.client.data.WorkChain;
 import io.leasehold.lease.internal.client.data.WorkChain.Fault;
 import io.leasehold.lease.internal.client.data.WorkChain.Kind;
+import io.leasehold.lease.internal.client.session.SessionCore;
 import io.leasehold.lease.internal.time.SystemClock;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -61,9 +62,9 @@ public final class Batch implements AutoCloseable {
     private @Nullable MemorySegment[] views = new MemorySegment[0];
     private @Nullable MemorySegment viewed;
 
-    Batch(SessionCore session, BatchScratch scratch) {
+    Batch(SessionCore session) {
         this.session = session;
-        this.scratch = scratch;
+        scratch = session.takeScratch();
         chain = scratch.chain;
     }
 
@@ -75,7 +76,7 @@ public final class Batch implements AutoCloseable {
         if (lengthBytes < 0) {
             throw new IllegalArgumentException("lengthBytes " + lengthBytes + " is negative");
         }
-        long remote = lease.check(AccessRight.READ, offset, lengthBytes);
+        long remote = lease.held.check(AccessRight.READ, offset, lengthBytes);
         return add(Kind.READ, lease, remote, lengthBytes, scratch.take(lengthBytes), 0, 0);
     }
 
@@ -85,7 +86,7 @@ public final class Batch implements AutoCloseable {
     public int write(Lease lease, long offset, MemorySegment from) {
         requireFilling(lease);
         long length = from.byteSize();
-        long remote = lease.check(AccessRight.WRITE, offset, length);
+        long remote = lease.held.check(AccessRight.WRITE, offset, length);
         long local = scratch.take(length);
         MemorySegment.copy(from, 0, chain.memory, local, length);
         return add(Kind.WRITE, lease, remote, (int) length, local, 0, 0);
@@ -96,7 +97,7 @@ public final class Batch implements AutoCloseable {
     /// @return its position
     public int compareAndSwap(Lease lease, long offset, long expected, long desired) {
         requireFilling(lease);
-        long remote = lease.checkWord(offset);
+        long remote = lease.held.checkWord(offset);
         return add(Kind.COMPARE_AND_SWAP, lease, remote, Long.BYTES, scratch.take(Long.BYTES), expected, desired);
     }
 
@@ -105,17 +106,12 @@ public final class Batch implements AutoCloseable {
     /// @return its position
     public int fetchAndAdd(Lease lease, long offset, long addend) {
         requireFilling(lease);
-        long remote = lease.checkWord(offset);
+        long remote = lease.held.checkWord(offset);
         return add(Kind.FETCH_AND_ADD, lease, remote, Long.BYTES, scratch.take(Long.BYTES), addend, 0);
     }
 
-    /// Adds a compare-and-swap of a lease word.
-    void addToWord(long remote, long expected, long desired) {
-        add(Kind.COMPARE_AND_SWAP, session.wordRow(), remote, Long.BYTES, scratch.take(Long.BYTES), expected, desired);
-    }
-
     private int add(Kind kind, Lease lease, long remote, int lengthBytes, long local, long operand, long desired) {
-        chain.add(kind, lease.inChain(), remote, lengthBytes, local, operand, desired);
+        chain.add(kind, lease.held, remote, lengthBytes, local, operand, desired);
         return chain.size() - 1;
     }
 
@@ -126,7 +122,7 @@ public final class Batch implements AutoCloseable {
     public void relyOn(Lease[] leases, int count) {
         requireUsable();
         Objects.checkFromToIndex(0, count, leases.length);
-        chain.relyOn(leases, count, Lease::inChain);
+        chain.relyOn(leases, count, lease -> lease.held);
     }
 
     /// The number of operations added.
@@ -193,15 +189,11 @@ public final class Batch implements AutoCloseable {
             return CompletableFuture.completedFuture(null);
         }
         CompletableFuture<Void> future = new CompletableFuture<>();
-        chain.startNanos = SystemClock.NANOS.getAsLong();
-        chain.onEnd = () -> ended(future);
-        session.path().submit(chain);
+        session.path().submit(chain, () -> ended(future));
         return future;
     }
 
     private void ended(CompletableFuture<Void> future) {
-        chain.onEnd = null;
-        chain.startNanos = 0;
         enter(Phase.EXECUTED);
         if (chain.fault == Fault.NONE) {
             future.complete(null);
@@ -305,7 +297,7 @@ public final class Batch implements AutoCloseable {
         if (phase() != Phase.FILLING) {
             throw wrongPhase();
         }
-        if (lease.session() != session) {
+        if (lease.held.session() != session) {
             throw new IllegalArgumentException(lease + " belongs to another session");
         }
     }

@@ -1,6 +1,6 @@
 package io.leasehold.lease;
 
-import io.leasehold.lease.internal.protocol.ControlCodec;
+import io.leasehold.lease.internal.names.ReservedNames;
 import io.leasehold.lease.internal.time.SystemClock;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -26,7 +26,7 @@ import java.util.function.Supplier;
 /// compare-and-swap succeeds wins, and the others destroy what they have made. Thread-safe.
 final class Catalogue {
     /// The node that keeps it.
-    static final int NODE = 0;
+    static final int NODE = ReservedNames.CATALOGUE_NODE;
     /// The longest name, in bytes of UTF-8: the catalogue's own names are longer.
     static final int NAME_BYTES_MAX = 220;
 
@@ -65,11 +65,6 @@ final class Catalogue {
         return Long.MIN_VALUE | (long) node << LIFE_BITS | ids.get().getMostSignificantBits() >>> Long.SIZE - LIFE_BITS;
     }
 
-    /// What a thing is called at its node.
-    static String local(String name, long word) {
-        return name + "@" + Long.toHexString(word & (1L << LIFE_BITS) - 1);
-    }
-
     /// Looks a name up.
     ///
     /// @param kind of thing; each kind has its own names
@@ -81,7 +76,7 @@ final class Catalogue {
             throw new IllegalArgumentException("the name '" + name + "' is empty, or longer than " + NAME_BYTES_MAX + " bytes");
         }
         Session part = parts.apply(NODE);
-        String own = ControlCodec.CATALOGUE_PREFIX + kind + "/" + name;
+        String own = ReservedNames.CATALOGUE_PREFIX + kind + "/" + name;
         long deadlineNanos = part.core().deadline();
         while (true) {
             NamedMemory memory = create ? part.openOrCreate(own, ENTRY_BYTES) : part.open(own);

@@ -7,6 +7,7 @@ import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.MemcachedConf;
 import io.leasehold.rdma.Rendezvous;
 import io.leasehold.rdma.RendezvousException;
+import io.leasehold.rdma.internal.shared.Threads;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -101,7 +102,7 @@ public final class Cluster implements AutoCloseable {
         Cluster cluster = new Cluster(List.of(), board, owned, SystemClock.NANOS);
         RegistryView view = new RegistryView(board, SystemClock.NANOS);
         cluster.look(view);
-        Thread thread = Thread.ofPlatform().daemon().name("leasehold-cluster-watch").unstarted(() -> cluster.watchUntilClosed(view));
+        Thread thread = Threads.daemon("leasehold-cluster-watch").unstarted(() -> cluster.watchUntilClosed(view));
         cluster.watching = thread;
         thread.start();
         return cluster;

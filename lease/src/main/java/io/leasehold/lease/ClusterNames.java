@@ -1,5 +1,7 @@
 package io.leasehold.lease;
 
+import io.leasehold.lease.internal.client.session.SessionNodes;
+import io.leasehold.lease.internal.names.ReservedNames;
 import io.leasehold.lease.internal.time.SystemClock;
 import java.util.ArrayList;
 import java.util.List;
@@ -56,7 +58,7 @@ final class ClusterNames {
             Catalogue.Entry entry = find(kind, name, placement != null);
             if (entry.isSet()) {
                 try {
-                    return kind.open(parts.apply(entry.node()), Catalogue.local(name, entry.word()));
+                    return kind.open(parts.apply(entry.node()), ReservedNames.local(name, entry.word()));
                 } catch (NoSuchNameException e) {
                     if (placement == null) {
                         throw new NoSuchNameException("there is no " + kind.name() + " '" + name + "': it was freed, or lost when node "
@@ -85,7 +87,7 @@ final class ClusterNames {
             long word = catalogue.word(node);
             T made;
             try {
-                made = kind.create(parts.apply(node), Catalogue.local(name, word));
+                made = kind.create(parts.apply(node), ReservedNames.local(name, word));
             } catch (CapacityException | NodeUnavailableException e) {
                 failure = failure == null ? e : failure;
                 continue;
@@ -94,7 +96,7 @@ final class ClusterNames {
             if (isMine && entry.isSet()) {
                 sweepParts(kind, name, entry.word());
             } else if (!isMine) {
-                sweep(kind, node, Catalogue.local(name, word));
+                sweep(kind, node, ReservedNames.local(name, word));
             }
             return isMine ? made : null;
         }
@@ -120,7 +122,7 @@ final class ClusterNames {
     /// @throws NoSuchNameException if it meant nothing
     <T> void free(Kind<T> kind, String name, BiConsumer<Session, String> destroy) {
         Catalogue.Entry entry = find(kind, name, false);
-        boolean isDestroyed = destroyIfReachable(kind, entry.node(), Catalogue.local(name, entry.word()), destroy);
+        boolean isDestroyed = destroyIfReachable(kind, entry.node(), ReservedNames.local(name, entry.word()), destroy);
         sweepParts(kind, name, entry.word());
         try {
             if (!catalogue.swap(entry, 0) && !isDestroyed) {
@@ -158,7 +160,7 @@ final class ClusterNames {
     /// Where the thing is that `name` means, and what it is called there.
     Place place(Kind<?> kind, String name) {
         Catalogue.Entry entry = find(kind, name, false);
-        return new Place(entry.node(), Catalogue.local(name, entry.word()));
+        return new Place(entry.node(), ReservedNames.local(name, entry.word()));
     }
 
     /// A node, and a name there.
@@ -183,7 +185,7 @@ final class ClusterNames {
         int first = Catalogue.node(word);
         for (int node : kind.isSpread() ? nodes.numbers() : List.<Integer>of()) {
             if (node != first) {
-                sweep(kind, node, Catalogue.local(name, word));
+                sweep(kind, node, ReservedNames.local(name, word));
             }
         }
     }

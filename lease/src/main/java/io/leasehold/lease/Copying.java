@@ -2,6 +2,7 @@ package io.leasehold.lease;
 
 import com.google.common.base.Preconditions;
 import io.leasehold.lease.call.Caller;
+import io.leasehold.lease.internal.client.session.SessionCore;
 import io.leasehold.lease.internal.protocol.Feature;
 import io.leasehold.lease.internal.protocol.LeaseAccess;
 import io.leasehold.lease.internal.protocol.LeaseCopy;
@@ -21,14 +22,14 @@ record Copying(Lease source, long sourceOffset, Lease target, long targetOffset,
 
     Copying {
         Preconditions.checkArgument(lengthBytes >= 0, "lengthBytes %s is negative", lengthBytes);
-        source.check(AccessRight.READ, sourceOffset, lengthBytes);
-        target.check(AccessRight.WRITE, targetOffset, lengthBytes);
+        source.held.check(AccessRight.READ, sourceOffset, lengthBytes);
+        target.held.check(AccessRight.WRITE, targetOffset, lengthBytes);
     }
 
     /// Has the node copy if it can.
     void run() {
-        SessionCore core = source.session();
-        if (core.equals(target.session()) && core.offers(Feature.COPY) && source.isGranted() && target.isGranted()) {
+        SessionCore core = source.held.session();
+        if (core.equals(target.held.session()) && core.offers(Feature.COPY) && source.held.hasDeadline() && target.held.hasDeadline()) {
             atNode(core.caller(0).orElseThrow(), Duration.ofNanos(core.requestTimeoutNanos()));
         } else {
             throughClient();
@@ -39,14 +40,14 @@ record Copying(Lease source, long sourceOffset, Lease target, long targetOffset,
         inPieces(LeaseAccess.BYTES_MAX, (start, bytes) -> {
             requireLive(source);
             requireLive(target);
-            LeaseCopy copy = new LeaseCopy(source.id(), sourceOffset + start, target.id(), targetOffset + start, bytes);
+            LeaseCopy copy = new LeaseCopy(source.held.id(), sourceOffset + start, target.held.id(), targetOffset + start, bytes);
             caller.callAndWait(LeaseCopy.PROVIDER, copy.encode(), true, timeout);
         });
     }
 
     private static void requireLive(Lease lease) {
         if (!lease.isLive()) {
-            throw lease.endedException("copy under " + lease);
+            throw lease.held.endedException("copy under " + lease);
         }
     }
 

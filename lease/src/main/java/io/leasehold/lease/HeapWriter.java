@@ -1,5 +1,6 @@
 package io.leasehold.lease;
 
+import io.leasehold.lease.internal.client.session.SessionCore;
 import io.leasehold.lease.internal.protocol.ControlMessage.AddWriter;
 import io.leasehold.lease.internal.protocol.ControlMessage.Done;
 

@@ -1,5 +1,6 @@
 package io.leasehold.lease;
 
+import io.leasehold.lease.internal.client.session.SessionCore;
 import java.lang.foreign.MemorySegment;
 
 /// Transfers that are longer than the scratch memory of one operation: by a batch, in parts.
@@ -12,7 +13,7 @@ final class LargeTransfer {
     }
 
     static void read(SessionCore session, Lease lease, long offset, MemorySegment into) {
-        try (Batch batch = session.batch()) {
+        try (Batch batch = new Batch(session)) {
             for (long done = 0; done < into.byteSize();) {
                 int length = partLength(session, into.byteSize() - done);
                 batch.read(lease, offset + done, length);
@@ -25,7 +26,7 @@ final class LargeTransfer {
     }
 
     static void write(SessionCore session, Lease lease, long offset, MemorySegment from) {
-        try (Batch batch = session.batch()) {
+        try (Batch batch = new Batch(session)) {
             for (long done = 0; done < from.byteSize();) {
                 int length = partLength(session, from.byteSize() - done);
                 try {

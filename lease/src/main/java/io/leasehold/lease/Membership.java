@@ -7,6 +7,7 @@ import io.leasehold.lease.internal.membership.SummaryHeader;
 import io.leasehold.lease.internal.time.SystemClock;
 import io.leasehold.rdma.Rendezvous;
 import io.leasehold.rdma.RendezvousException;
+import io.leasehold.rdma.internal.shared.Threads;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Set;
@@ -43,7 +44,7 @@ public final class Membership implements AutoCloseable {
         this.board = board;
         this.registration = registration;
         summariser = new Summariser(board, registration.epoch(), SystemClock.NANOS);
-        beating = Thread.ofPlatform().daemon().name("leasehold-membership-" + registration.number()).unstarted(this::beat);
+        beating = Threads.daemon("leasehold-membership-" + registration.number()).unstarted(this::beat);
     }
 
     /// Registers a node; see [MemoryNode#join].

@@ -10,10 +10,12 @@ import io.leasehold.lease.internal.node.grant.LeaseRegister;
 import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.RdmaDevice;
 import io.leasehold.rdma.Rendezvous;
+import io.leasehold.rdma.internal.shared.InternalApi;
 import io.leasehold.rdma.text.FileWatch;
 import java.lang.System.Logger.Level;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.SplittableRandom;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
@@ -84,6 +86,8 @@ public final class MemoryNode implements AutoCloseable {
 
     /// Starts the node of a [DurableNode], which tells its clients that `replication` serves replicated structures. Programs use
     /// [DurableNode#start].
+    /// @hidden
+    @InternalApi
     public static MemoryNode startDurable(NodeOptions options, NodeSettings settings, CallProvider replication) {
         return start(RdmaDevice.open(options.device(), settings.tls()), true, options, settings, replication);
     }
@@ -101,7 +105,7 @@ public final class MemoryNode implements AutoCloseable {
             }
             SecureRandom secret = new SecureRandom();
             NodeControl control = new NodeControl(options, settings.pools(), newEpoch(secret), new SplittableRandom(secret.nextLong()),
-                    fabric, replication);
+                    fabric, InstantSource.system(), replication);
             control.start();
             ready.complete(control);
             return new MemoryNode(options, settings, fabric, control, files);

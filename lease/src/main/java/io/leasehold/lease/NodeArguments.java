@@ -1,5 +1,6 @@
 package io.leasehold.lease;
 
+import io.leasehold.lease.internal.settings.NodeFlag;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.text.ByteSize;

@@ -2,10 +2,14 @@ package io.leasehold.lease;
 
 import com.google.common.net.InetAddresses;
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.leasehold.lease.internal.settings.Hangup;
+import io.leasehold.lease.internal.settings.NodeFlag;
+import io.leasehold.lease.internal.settings.Readiness;
 import io.leasehold.rdma.MemcachedConf;
 import io.leasehold.rdma.RdmaException;
 import io.leasehold.rdma.Rendezvous;
 import io.leasehold.rdma.RendezvousException;
+import io.leasehold.rdma.internal.shared.Threads;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintStream;
@@ -42,13 +46,13 @@ public final class NodeMain {
         CountDownLatch done = new CountDownLatch(1);
         Hangup.handle(() -> onHangup.run());
         // A signal ends the JVM only when this has returned, and a hung disk or policy must not prevent that.
-        Runtime.getRuntime().addShutdownHook(new Thread(() -> {
+        Runtime.getRuntime().addShutdownHook(Threads.daemon("leasehold-node-shutdown").unstarted(() -> {
             asked.countDown();
             if (!Uninterruptibles.awaitUninterruptibly(done, STOP_TIMEOUT)) {
                 System.err.println("leasehold node: the node did not stop in order within " + STOP_TIMEOUT.toSeconds()
                         + " s, and ends now");
             }
-        }, "leasehold-node-shutdown"));
+        }));
         int status = 1;
         try {
             status = run(List.of(arguments), System.in, System.out, System.err, asked);
@@ -167,7 +171,7 @@ public final class NodeMain {
             out.flush();
             Readiness.announce();
             if (arguments.untilStdinCloses()) {
-                Thread.ofPlatform().daemon().name("leasehold-node-stdin").start(() -> drain(in, asked));
+                Threads.daemon("leasehold-node-stdin").start(() -> drain(in, asked));
             }
             ended.whenComplete((_, _) -> asked.countDown());
             awaitUninterrupted(asked);

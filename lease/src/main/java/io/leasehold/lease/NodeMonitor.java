@@ -1,8 +1,11 @@
 package io.leasehold.lease;
 
+import io.leasehold.rdma.internal.shared.InternalApi;
 import java.net.InetSocketAddress;
 
 /// The HTTP server of `node --http`, which the module `leasehold-tools` provides.
+/// @hidden
+@InternalApi
 public interface NodeMonitor extends AutoCloseable {
     /// Where it listens.
     InetSocketAddress address();

@@ -1,6 +1,9 @@
 package io.leasehold.lease;
 
 import io.leasehold.lease.call.Caller;
+import io.leasehold.lease.internal.client.session.Identity;
+import io.leasehold.lease.internal.client.session.OneNode;
+import io.leasehold.lease.internal.client.session.SessionCore;
 import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeap;
 import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeapById;
 import io.leasehold.lease.internal.protocol.ControlMessage.Done;
@@ -20,13 +23,7 @@ import java.util.OptionalLong;
 ///
 /// A node without `Feature.IDENTITY` grants whatever lies at an address. There the client looks the name up again after each grant, before
 /// it uses the lease: if the name still means the same allocation, that existed throughout.
-final class NodeNames {
-    private final SessionCore core;
-
-    NodeNames(SessionCore core) {
-        this.core = core;
-    }
-
+record NodeNames(SessionCore core) {
     NamedMemory openNamed(String name, long bytes, boolean create) {
         OpenNamed open = new OpenNamed(name, bytes, create);
         Identified reply = core.checksIdentity() ? core.call("open " + name, new Identify(open), Identified.class)
@@ -105,12 +102,12 @@ final class NodeNames {
         }
     }
 
-    /// Gives the named memory `from` the name `name`, and frees the memory of that name, on which the session holds `held`.
+    /// Gives the named memory `from` the name `name`, and frees the memory of that name, on which the session holds `lease`.
     ///
     /// @throws LeaseConflictException if the node has ended that lease; nothing has changed then
-    void replace(String from, String name, Lease held) {
+    void replace(String from, String name, Lease lease) {
         RenameNamed rename = new RenameNamed(from, name);
-        core.call("rename " + from, core.checksIdentity() ? new ReplaceNamed(rename, held.id()) : rename, Done.class);
+        core.call("rename " + from, core.checksIdentity() ? new ReplaceNamed(rename, lease.held.id()) : rename, Done.class);
     }
 
     void destroyHeap(Identity heap) {

@@ -3,6 +3,7 @@ package io.leasehold.lease;
 import com.google.common.base.Preconditions;
 import com.google.common.base.Splitter;
 import io.leasehold.lease.internal.node.memory.PoolSize;
+import io.leasehold.lease.internal.settings.NodeFlag;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.Tls;
 import io.leasehold.rdma.text.ByteSize;

@@ -2,6 +2,8 @@ package io.leasehold.lease;
 
 import com.google.common.base.Preconditions;
 import com.google.common.base.Splitter;
+import io.leasehold.lease.internal.names.ReservedNames;
+import io.leasehold.lease.internal.settings.PolicySyntax;
 import io.leasehold.rdma.text.ByteSize;
 import io.leasehold.rdma.text.Word;
 import io.leasehold.rdma.text.WordFile;
@@ -35,7 +37,6 @@ import java.util.stream.Stream;
 /// A name that could be meant as something else, such as a second level, a comment or an exception, needs double quotes.
 public final class PolicyFile implements AccessPolicy {
     private static final String ANY = "*";
-    private static final String RESERVED_PREFIX = "leasehold/";
     private static final Set<AccessRight> READ_ONLY = Set.of(AccessRight.READ);
 
     private final Map<String, List<Rule>> rules = new HashMap<>();
@@ -157,14 +158,14 @@ public final class PolicyFile implements AccessPolicy {
     }
 
     private boolean has(String principal, Level needed, Target target) {
-        String name = NameListing.programsName(target);
+        String name = ReservedNames.programsName(target);
         return rulesOf(principal).anyMatch(rule -> rule.level.compareTo(needed) >= 0 && rule.matches(name));
     }
 
     /// Any principal with a rule may allocate memory for its own session, within its quota.
     @Override
     public boolean allows(String principal, Target target, Set<AccessRight> rights) {
-        boolean isReserved = target.name().startsWith(RESERVED_PREFIX);
+        boolean isReserved = target.name().startsWith(ReservedNames.LIBRARY_PREFIX);
         boolean onlyReads = rights.equals(READ_ONLY);
         if (principal.equals(NODE_PRINCIPAL) && (isReserved || onlyReads)) {
             return true;

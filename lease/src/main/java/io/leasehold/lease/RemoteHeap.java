@@ -2,6 +2,8 @@ package io.leasehold.lease;
 
 import io.leasehold.lease.call.Caller;
 import io.leasehold.lease.internal.client.control.ControlCall;
+import io.leasehold.lease.internal.client.session.Identity;
+import io.leasehold.lease.internal.client.session.SessionCore;
 import io.leasehold.lease.internal.protocol.AwaitChange;
 import io.leasehold.lease.internal.protocol.ControlCodec;
 import io.leasehold.lease.internal.protocol.ControlMessage.AllocateAs;
@@ -17,6 +19,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Request;
 import io.leasehold.lease.internal.protocol.ControlMessage.Retire;
 import io.leasehold.lease.internal.protocol.ControlMessage.RetireAs;
 import io.leasehold.lease.internal.time.SystemClock;
+import io.leasehold.rdma.internal.shared.InternalApi;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,6 +29,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /// A named, growing piece of a node's memory in which one shared structure lives: a fixed root, and extents that sessions cut
 /// blocks from.
@@ -74,8 +78,10 @@ public final class RemoteHeap {
     }
 
     /// Keeps a cluster's session connected to the heap's node until the result is closed. It connects again if the session was idle.
+    /// @hidden
+    @InternalApi
     public SessionHold keepConnected() {
-        return core.resumable().hold();
+        return new SessionHold(core.resumable().hold());
     }
 
     /// The session that allocates and retires. The node protects the extents of a client without a writer only while its session lives.
@@ -181,13 +187,13 @@ public final class RemoteHeap {
     public RemoteHeap part(Session part, long partRootBytes) {
         RemoteHeap opened = part.openHeap(name, partRootBytes);
         try {
-            core.names().requireExists(identity);
+            new NodeNames(core).requireExists(identity);
             return new RemoteHeap(opened.core, opened.identity, opened.created, isDestroyed, 0);
         } catch (NoSuchNameException e) {
             // The destroyer may have passed that node already, and then no other client would ever free the new part.
             try {
                 if (opened.created) {
-                    opened.core.names().destroyHeap(opened.identity);
+                    new NodeNames(opened.core).destroyHeap(opened.identity);
                 }
             } catch (LeaseException cleanUp) {
                 e.addSuppressed(cleanUp);
@@ -222,7 +228,7 @@ public final class RemoteHeap {
         for (ControlCall call : calls) {
             try {
                 Allocated reply = session.expect(call, Allocated.class);
-                extents.add(new Extent(Session.address(core, reply.offset()), reply.lengthBytes()));
+                extents.add(new Extent(core.address(reply.offset()), reply.lengthBytes()));
             } catch (NoSuchNameException e) {
                 isDestroyed.set(true);
                 throw identity.gone(e);
@@ -350,10 +356,21 @@ public final class RemoteHeap {
     private List<Lease> acquireAll(List<LeaseRequest> requests, boolean wholeChunk) {
         requireNotDestroyed();
         try {
-            return core.names().acquire(identity, requests, wholeChunk);
+            return new NodeNames(core).acquire(identity, requests, wholeChunk);
         } catch (NoSuchNameException e) {
             isDestroyed.set(true);
             throw e;
         }
+    }
+
+    /// Whether the other handle means the same heap, which one that has taken its name later is not.
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof RemoteHeap heap && identity.equals(heap.identity);
+    }
+
+    @Override
+    public int hashCode() {
+        return identity.hashCode();
     }
 }

@@ -1,5 +1,6 @@
 package io.leasehold.lease;
 
+import io.leasehold.lease.internal.client.session.Identity;
 import io.leasehold.lease.internal.time.SystemClock;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -50,7 +51,7 @@ final class Resizing {
         boolean isFinished = false;
         try (Lease to = part.acquire(fresh, exclusive(fresh, Duration.ZERO))) {
             copy(from, to, Math.min(old.lengthBytes(), bytes));
-            part.core().names().replace(unfinished, old.name(), from);
+            new NodeNames(part.core()).replace(unfinished, old.name(), from);
             isFinished = true;
         } finally {
             if (!isFinished) {

@@ -2,6 +2,15 @@ package io.leasehold.lease;
 
 import io.leasehold.lease.call.Caller;
 import io.leasehold.lease.call.Delegation;
+import io.leasehold.lease.internal.client.session.ClusterNodes;
+import io.leasehold.lease.internal.client.session.HeldLease;
+import io.leasehold.lease.internal.client.session.Identity;
+import io.leasehold.lease.internal.client.session.NameListing;
+import io.leasehold.lease.internal.client.session.OneNode;
+import io.leasehold.lease.internal.client.session.ResumableSession.Hold;
+import io.leasehold.lease.internal.client.session.SessionCore;
+import io.leasehold.lease.internal.client.session.SessionLife;
+import io.leasehold.lease.internal.client.session.SessionNodes;
 import io.leasehold.lease.internal.node.memory.PoolSize;
 import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeap;
 import io.leasehold.lease.internal.protocol.ControlMessage.Done;
@@ -10,10 +19,12 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Report;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reported;
 import io.leasehold.lease.internal.protocol.ControlMessage.Unprotect;
 import io.leasehold.lease.internal.protocol.ControlMessage.Unprotected;
+import io.leasehold.lease.internal.protocol.Feature;
 import io.leasehold.lease.internal.time.SystemClock;
 import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.RdmaDevice;
 import io.leasehold.rdma.Tls;
+import io.leasehold.rdma.internal.shared.InternalApi;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -68,7 +79,7 @@ public final class Session implements AutoCloseable {
         }
     }
 
-    /// Connects to a node with a device of its own.
+    /// Connects to a node with a device of its own. It makes one attempt, so it fails at once where no node listens.
     ///
     /// @throws NodeUnavailableException if it cannot be reached within [SessionOptions#connectTimeout()]
     /// @throws CapacityException if it has too many sessions
@@ -83,7 +94,7 @@ public final class Session implements AutoCloseable {
     public static Session connect(EndpointAddress node, SessionOptions options, Tls tls) {
         RdmaDevice device = RdmaDevice.open(options.device(), tls);
         try {
-            return new Session(new Succession(device, true, () -> node, options, RANDOM_IDS).first(), true);
+            return new Session(new SessionLife(device, true, () -> node, options, RANDOM_IDS, SessionLife.Kind.KEPT).first(), true);
         } catch (RuntimeException e) {
             device.close();
             throw e;
@@ -99,12 +110,16 @@ public final class Session implements AutoCloseable {
 
     /// As [#connect(Cluster, SessionOptions)], with TLS: see [#connect(EndpointAddress, SessionOptions, Tls)].
     public static Session connect(Cluster cluster, SessionOptions options, Tls tls) {
-        return connect(new ClusterNodes(cluster, RdmaDevice.open(options.device(), tls), true, options, RANDOM_IDS));
+        return connect(new ClusterNodes(rosterOf(cluster), RdmaDevice.open(options.device(), tls), true, options, RANDOM_IDS));
     }
 
     /// Connects to the nodes of a cluster through a device that the caller owns and that other sessions may share.
     public static Session connect(RdmaDevice device, Cluster cluster, SessionOptions options) {
-        return connect(new ClusterNodes(cluster, device, false, options, RANDOM_IDS));
+        return connect(new ClusterNodes(rosterOf(cluster), device, false, options, RANDOM_IDS));
+    }
+
+    private static ClusterNodes.Roster rosterOf(Cluster cluster) {
+        return new ClusterNodes.Roster(cluster::members, cluster::member, cluster.idleTimeout());
     }
 
     private static Session connect(ClusterNodes nodes) {
@@ -185,7 +200,7 @@ public final class Session implements AutoCloseable {
     /// Whether the node is a [DurableNode], and so may hold replicated structures. In a cluster, a node that the session is connected to
     /// answers for all. This does not ask the node.
     public boolean isDurable() {
-        return nodes.any().isDurable();
+        return nodes.any().offers(Feature.REPLICATION);
     }
 
     /// Returns an open session at another node, with this one's device and options. All callers share it, it closes with the session that
@@ -193,6 +208,8 @@ public final class Session implements AutoCloseable {
     ///
     /// @throws NodeUnavailableException if the node cannot be reached within [SessionOptions#connectTimeout()]
     /// @throws IllegalStateException if the program has closed the session
+    /// @hidden
+    @InternalApi
     public Session companion(String address) {
         return new Session(nodes.companions().at(address), false);
     }
@@ -223,20 +240,19 @@ public final class Session implements AutoCloseable {
         SessionOptions usual = SessionOptions.defaults();
         SessionOptions options = new SessionOptions(usual.device(), client.principal(), 1, usual.depth(), DELEGATE_SCRATCH_BYTES,
                 usual.connectTimeout(), usual.requestTimeout(), usual.drift(), client.clock());
-        Succession succession = new Succession(client.device(), false, client::node, options,
-                () -> new UUID(client.idPrefix(), RANDOM_IDS.get().getLeastSignificantBits()));
-        succession.forbidSuccessors();
+        SessionLife life = new SessionLife(client.device(), false, client::node, options,
+                () -> new UUID(client.idPrefix(), RANDOM_IDS.get().getLeastSignificantBits()), SessionLife.Kind.SINGLE);
         // If the client's session ended first, the node has taken this one for an ordinary client, which nothing would end.
         if (client.whenEnded().isDone()) {
-            succession.close();
+            life.close();
             throw new LeaseExpiredException("the session of the client has ended");
         }
-        return new Session(succession.first(), true);
+        return new Session(life.first(), true);
     }
 
     /// As [#connect(RdmaDevice, EndpointAddress, SessionOptions)], with a chosen id.
     static Session connect(RdmaDevice device, EndpointAddress node, SessionOptions options, Supplier<UUID> ids) {
-        return new Session(new Succession(device, false, () -> node, options, ids).first(), true);
+        return new Session(new SessionLife(device, false, () -> node, options, ids, SessionLife.Kind.KEPT).first(), true);
     }
 
     /// Acquires a lease on whatever lies at the request's address now. For memory that others may free, use
@@ -247,7 +263,7 @@ public final class Session implements AutoCloseable {
     /// @throws OutOfBoundsException if the range is in no memory that this session may use
     /// @throws AccessDeniedException if the node's policy refuses it
     public Lease acquire(LeaseRequest request) {
-        try (SessionHold hold = core(request).resumable().hold()) {
+        try (Hold hold = core(request).resumable().hold()) {
             return Acquisition.one(hold.core(), request);
         }
     }
@@ -264,7 +280,7 @@ public final class Session implements AutoCloseable {
         if (request.address().node() != identity.node() || start < 0 || request.lengthBytes() > memory.lengthBytes() - start) {
             throw new OutOfBoundsException(request.lengthBytes() + " bytes at " + request.address() + " lie outside " + memory);
         }
-        return nodes.at(identity.node()).names().acquire(identity, List.of(request), false).getFirst();
+        return new NodeNames(nodes.at(identity.node())).acquire(identity, List.of(request), false).getFirst();
     }
 
     /// The way to call the node's providers on `memory`, or empty if the node does not offer calls. This does not ask the node.
@@ -273,7 +289,7 @@ public final class Session implements AutoCloseable {
     /// @throws NoSuchNameException if the node has restarted since
     public Optional<Caller> caller(NamedMemory memory) {
         Identity identity = Identity.of(memory);
-        return nodes.at(identity.node()).names().caller(identity);
+        return new NodeNames(nodes.at(identity.node())).caller(identity);
     }
 
     /// As [#acquire(LeaseRequest)], without waiting. What depends on the future runs as for [Batch#executeAsync()].
@@ -326,7 +342,7 @@ public final class Session implements AutoCloseable {
     public Lease unprotected() {
         SessionCore core = nodes.only("unprotected").resumable().kept();
         Unprotected reply = core.call("unprotect", new Unprotect(), Unprotected.class);
-        return new Lease(core, core.remote(0), core.dataBytes(), Set.of(AccessRight.values()), reply.key());
+        return new Lease(new HeldLease(core, core.remote(0), core.dataBytes(), Set.of(AccessRight.values()), reply.key()));
     }
 
     /// The most leases that the session may hold at its node at one time.
@@ -348,8 +364,8 @@ public final class Session implements AutoCloseable {
     /// @throws IllegalStateException if the session is of a cluster: a batch is carried out in order, by one node; see [#on], and
     ///         [Batch#post()] for several at once
     public Batch batch() {
-        try (SessionHold hold = nodes.only("batch").resumable().hold()) {
-            return hold.core().batch();
+        try (Hold hold = nodes.only("batch").resumable().hold()) {
+            return new Batch(hold.core());
         }
     }
 
@@ -403,12 +419,12 @@ public final class Session implements AutoCloseable {
     /// @throws CapacityException if the node, the pool or the quota has no room for both at once
     /// @throws IllegalArgumentException if no memory of this session begins at `address`, or `bytes` exceeds the block of its pool
     public RemoteAddress resize(RemoteAddress address, long bytes) {
-        return nodes.at(address.node()).memory().resize(address, bytes);
+        return new SessionMemory(nodes.at(address.node())).resize(address, bytes);
     }
 
     /// Frees what [#allocate(long)] returned.
     public void free(RemoteAddress address) {
-        nodes.at(address.node()).memory().free(address);
+        new SessionMemory(nodes.at(address.node())).free(address);
     }
 
     /// Opens named memory, creating it zeroed if there is none; of a cluster, on the node that its name belongs to, or another if
@@ -422,7 +438,7 @@ public final class Session implements AutoCloseable {
     /// As [#openOrCreate(String, long)], creating it where `placement` says; if it exists, it is where it is.
     public NamedMemory openOrCreate(String name, long bytes, Placement placement) {
         if (names == null) {
-            return nodes.at(nodes.order(placement).getFirst()).names().openNamed(name, bytes, true);
+            return new NodeNames(nodes.at(nodes.order(placement).getFirst())).openNamed(name, bytes, true);
         }
         NamedMemory memory = names.open(new NamedKind(name, bytes), name, placement);
         if (memory.lengthBytes() != bytes) {
@@ -436,7 +452,7 @@ public final class Session implements AutoCloseable {
     /// @throws NoSuchNameException if there is none
     public NamedMemory open(String name) {
         if (names == null) {
-            return nodes.only("open").names().openNamed(name, 0, false);
+            return new NodeNames(nodes.only("open")).openNamed(name, 0, false);
         }
         return names.open(new NamedKind(name, 0), name, null);
     }
@@ -532,7 +548,7 @@ public final class Session implements AutoCloseable {
     /// @throws NoSuchNameException if it exists with a smaller root
     public RemoteHeap openHeap(String name, long rootBytes) {
         if (names == null) {
-            return nodes.only("open heap").names().openHeap(name, rootBytes, true);
+            return new NodeNames(nodes.only("open heap")).openHeap(name, rootBytes, true);
         }
         RemoteHeap heap = names.open(new Heaps(rootBytes), name, Placement.anywhere());
         if (heap.rootBytes() < rootBytes) {
@@ -546,7 +562,7 @@ public final class Session implements AutoCloseable {
     ///
     /// @throws NoSuchNameException if there is none
     public RemoteHeap openHeap(String name) {
-        return names == null ? nodes.only("open heap").names().openHeap(name, 0, false) : names.open(new Heaps(0), name, null);
+        return names == null ? new NodeNames(nodes.only("open heap")).openHeap(name, 0, false) : names.open(new Heaps(0), name, null);
     }
 
     /// Heaps, as a cluster's catalogue keeps them: the root is where the catalogue says, and each node may have a part.
@@ -595,14 +611,10 @@ public final class Session implements AutoCloseable {
         if (names == null) {
             RemoteHeap heap = openHeap(name);
             check.accept(heap);
-            nodes.only("destroy heap").names().destroyHeap(heap.identity());
+            new NodeNames(nodes.only("destroy heap")).destroyHeap(heap.identity());
         } else {
             names.free(new Heaps(0), name, (part, local) -> part.destroyHeap(local, check));
         }
-    }
-
-    static RemoteAddress address(SessionCore core, long offset) {
-        return new RemoteAddress(core.node(), offset);
     }
 
     /// The node's clock as this session knows it, in nanoseconds from an arbitrary origin that all sessions of the node share. It

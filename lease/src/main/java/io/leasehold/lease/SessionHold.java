@@ -1,26 +1,31 @@
 package io.leasehold.lease;
 
+import io.leasehold.lease.internal.client.session.ResumableSession;
+import io.leasehold.lease.internal.client.session.SessionCore;
+import io.leasehold.rdma.internal.shared.InternalApi;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /// Keeps a cluster's session connected to one node past the [idle timeout][Cluster#setIdleTimeout]. Thread-safe.
+/// @hidden
+@InternalApi
 public final class SessionHold implements AutoCloseable {
-    private final SessionCore core;
+    private final ResumableSession.Hold hold;
     private final AtomicBoolean isClosed = new AtomicBoolean();
 
-    SessionHold(SessionCore core) {
-        this.core = core;
+    SessionHold(ResumableSession.Hold hold) {
+        this.hold = hold;
     }
 
     /// The session that is held. It may have ended, but not as idle.
     SessionCore core() {
-        return core;
+        return hold.core();
     }
 
     /// Lets the connection go idle again. Closing twice is harmless.
     @Override
     public void close() {
         if (isClosed.compareAndSet(false, true)) {
-            core.state().holdings().leave();
+            hold.close();
         }
     }
 }

@@ -1,6 +1,11 @@
 package io.leasehold.lease;
 
-import io.leasehold.lease.LeaseEnding.Loss;
+import io.leasehold.lease.internal.client.session.HeldLease;
+import io.leasehold.lease.internal.client.session.LeaseEnding.Loss;
+import io.leasehold.lease.internal.client.session.ResumableSession.Hold;
+import io.leasehold.lease.internal.client.session.SessionCore;
+import io.leasehold.lease.internal.client.session.SessionCore.Block;
+import io.leasehold.lease.internal.client.session.SessionNodes;
 import io.leasehold.lease.internal.protocol.ControlMessage.Allocate;
 import io.leasehold.lease.internal.protocol.ControlMessage.AllocatePooled;
 import io.leasehold.lease.internal.protocol.ControlMessage.Allocated;
@@ -10,27 +15,12 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Request;
 import io.leasehold.lease.internal.protocol.Feature;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
-import java.util.OptionalLong;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 
 /// Allocates, resizes and frees the memory that a session has at one node. Thread-safe.
-final class SessionMemory {
+record SessionMemory(SessionCore core) {
     private static final System.Logger LOG = System.getLogger(SessionMemory.class.getName());
-
-    private final SessionCore core;
-    /// What a resize must know, by offset. An entry leaves before its memory is freed, since the node may reuse the offset at once.
-    private final Map<Long, Block> blocks = new ConcurrentHashMap<>();
-
-    /// @param hint its pool; empty for general memory
-    private record Block(long lengthBytes, String hint) {
-    }
-
-    SessionMemory(SessionCore core) {
-        this.core = core;
-    }
 
     /// Returns what `allocation` gets from the first of the nodes of `placement` that can serve it.
     static <T> T place(SessionNodes nodes, Placement placement, Function<SessionMemory, T> allocation) {
@@ -38,8 +28,8 @@ final class SessionMemory {
         RuntimeException noPool = null;
         for (int node : nodes.order(placement)) {
             // The session that allocates must be the one that notes the block.
-            try (SessionHold hold = nodes.at(node).resumable().hold()) {
-                return allocation.apply(hold.core().memory());
+            try (Hold hold = nodes.at(node).resumable().hold()) {
+                return allocation.apply(new SessionMemory(hold.core()));
             } catch (CapacityException | NodeUnavailableException e) {
                 // What kept the first one from it is what the caller should know.
                 failure = failure == null ? e : failure;
@@ -57,15 +47,15 @@ final class SessionMemory {
         }
         Request request = hint.isEmpty() ? new Allocate(bytes) : new AllocatePooled(hint, bytes);
         long offset = core.call("allocate", request, Allocated.class).offset();
-        blocks.put(offset, new Block(bytes, hint));
-        return Session.address(core, offset);
+        core.blocks().put(offset, new Block(bytes, hint));
+        return core.address(offset);
     }
 
     Lease allocateLeased(LeasedAllocation wanted) {
-        LeaseRequest request = wanted.leaseAt(Session.address(core, 0));
+        LeaseRequest request = wanted.leaseAt(core.address(0));
         if (core.offers(Feature.ALLOCATION)) {
             Lease lease = Acquisition.allocate(core, wanted.hint(), request);
-            blocks.put(lease.address().offset(), new Block(request.lengthBytes(), wanted.hint()));
+            core.blocks().put(lease.address().offset(), new Block(request.lengthBytes(), wanted.hint()));
             return lease;
         }
         // No other session can lease the memory in between, so two requests mean the same.
@@ -79,12 +69,12 @@ final class SessionMemory {
     }
 
     void free(RemoteAddress address) {
-        Block block = blocks.remove(address.offset());
+        Block block = core.blocks().remove(address.offset());
         try {
             core.call("free", new Free(address.offset()), Done.class);
         } catch (NodeUnavailableException e) {
             if (block != null) {
-                blocks.putIfAbsent(address.offset(), block);
+                core.blocks().putIfAbsent(address.offset(), block);
             }
             throw e;
         }
@@ -93,15 +83,15 @@ final class SessionMemory {
     /// The old memory is freed only when this client knows the address of a complete copy, so a lost response loses no data.
     RemoteAddress resize(RemoteAddress address, long bytes) {
         core.state().requireOpen("resize");
-        Block old = blocks.remove(address.offset());
+        Block old = core.blocks().remove(address.offset());
         if (old == null) {
             throw new IllegalArgumentException(address + " is no allocation of this session, or was freed or resized before");
         }
         RemoteAddress moved;
         try {
-            moved = copy(new Extent(address, old.lengthBytes), bytes, old.hint);
+            moved = copy(new Extent(address, old.lengthBytes()), bytes, old.hint());
         } catch (RuntimeException e) {
-            blocks.putIfAbsent(address.offset(), old);
+            core.blocks().putIfAbsent(address.offset(), old);
             throw e instanceof OutcomeUnknownException
                     ? new NodeUnavailableException("the memory at " + address + " stays as it was; try again: " + e.getMessage(), e) : e;
         }
@@ -115,9 +105,9 @@ final class SessionMemory {
         LeasedAllocation wanted = LeasedAllocation.of(bytes, Set.of(AccessRight.WRITE), LeaseMode.EXCLUSIVE, term);
         Lease to = allocateLeased(hint.isEmpty() ? wanted : wanted.withHint(hint));
         try (to) {
-            List<Lease> stale = core.leases().within(old);
+            List<HeldLease> stale = core.leases().within(old);
             stale.forEach(lease -> lease.lose(Loss.RESIZED));
-            core.relinquish(stale.stream().map(Lease::id).toList());
+            core.relinquish(stale.stream().map(HeldLease::id).toList());
             long keptBytes = Math.min(old.lengthBytes(), bytes);
             try (Lease from = acquire(LeaseRequest.of(old.address(), keptBytes, Set.of(AccessRight.READ), LeaseMode.EXCLUSIVE, term))) {
                 from.copyTo(0, to, 0, keptBytes);
@@ -130,7 +120,7 @@ final class SessionMemory {
     }
 
     private Lease acquire(LeaseRequest request) {
-        return Acquisition.all(new OneNode(core, false), List.of(request), false, OptionalLong.empty()).getFirst();
+        return Acquisition.one(core, request);
     }
 
     /// Frees memory whose address the caller of the session will not use again.

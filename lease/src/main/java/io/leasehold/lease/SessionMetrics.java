@@ -1,5 +1,6 @@
 package io.leasehold.lease;
 
+import io.leasehold.lease.internal.settings.BoundMeters;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.binder.MeterBinder;

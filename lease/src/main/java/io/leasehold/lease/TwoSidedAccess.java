@@ -19,12 +19,12 @@ public final class TwoSidedAccess {
     TwoSidedAccess(Lease lease, Caller caller) {
         this.lease = lease;
         this.caller = caller;
-        timeout = Duration.ofNanos(lease.session().requestTimeoutNanos());
+        timeout = Duration.ofNanos(lease.held.session().requestTimeoutNanos());
     }
 
     /// See [Lease#read].
     public void read(long offset, MemorySegment into) {
-        lease.check(AccessRight.READ, offset, into.byteSize());
+        lease.held.check(AccessRight.READ, offset, into.byteSize());
         for (long done = 0; done < into.byteSize();) {
             long bytes = pieceBytes(offset + done, into.byteSize() - done);
             into.asSlice(done).copyFrom(MemorySegment.ofArray(call(Verb.READ, offset + done, bytes, 0, MemorySegment.NULL)));
@@ -34,7 +34,7 @@ public final class TwoSidedAccess {
 
     /// See [Lease#write(long, MemorySegment)].
     public void write(long offset, MemorySegment from) {
-        lease.check(AccessRight.WRITE, offset, from.byteSize());
+        lease.held.check(AccessRight.WRITE, offset, from.byteSize());
         long done = 0;
         try {
             while (done < from.byteSize()) {
@@ -54,21 +54,21 @@ public final class TwoSidedAccess {
 
     /// See [Lease#compareAndSwap].
     public long compareAndSwap(long offset, long expected, long desired) {
-        lease.checkWord(offset);
+        lease.held.checkWord(offset);
         return LeaseAccess.decodeWord(call(Verb.COMPARE_AND_SWAP, offset, expected, desired, MemorySegment.NULL));
     }
 
     /// See [Lease#fetchAndAdd].
     public long fetchAndAdd(long offset, long addend) {
-        lease.checkWord(offset);
+        lease.held.checkWord(offset);
         return LeaseAccess.decodeWord(call(Verb.FETCH_AND_ADD, offset, addend, 0, MemorySegment.NULL));
     }
 
     private byte[] call(Verb verb, long offset, long first, long second, MemorySegment data) {
         if (!lease.isLive()) {
-            throw lease.endedException(verb + " at offset " + offset + " of " + lease);
+            throw lease.held.endedException(verb + " at offset " + offset + " of " + lease);
         }
-        byte[] request = new LeaseAccess(verb, lease.id(), offset, first, second, data).encode();
+        byte[] request = new LeaseAccess(verb, lease.held.id(), offset, first, second, data).encode();
         return caller.callAndWait(LeaseAccess.PROVIDER, request, verb != Verb.READ, timeout);
     }
 }

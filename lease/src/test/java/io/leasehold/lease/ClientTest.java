@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.management.ThreadMXBean;
 import io.leasehold.lease.internal.client.data.WorkChain.Kind;
+import io.leasehold.lease.internal.client.session.HeldLease;
 import io.leasehold.lease.internal.protocol.ControlMessage;
 import io.leasehold.lease.internal.protocol.ControlMessage.Acquire;
 import io.leasehold.lease.internal.protocol.ControlMessage.Activate;
@@ -87,8 +88,8 @@ class ClientTest {
 
     /// An access that the node's device refuses, which breaks the active queue pair.
     private void provokeAccessError() {
-        Lease stray = new Lease(session.core(), node.memory.address(), 8, Set.of(AccessRight.ATOMIC), 0xbad00);
-        session.core().operations().atomic(Kind.FETCH_AND_ADD, stray.inChain(), node.memory.address(), 1, 0);
+        Lease stray = new Lease(new HeldLease(session.core(), node.memory.address(), 8, Set.of(AccessRight.ATOMIC), 0xbad00));
+        session.core().operations().atomic(Kind.FETCH_AND_ADD, stray.held, node.memory.address(), 1, 0);
     }
 
     @Test
@@ -192,7 +193,7 @@ class ClientTest {
     @Test
     void failedBatchSaysWhatWasDone() {
         Lease good = lease();
-        Lease stray = new Lease(session.core(), node.memory.address(), 64, Set.of(AccessRight.values()), 0xbad00);
+        Lease stray = new Lease(new HeldLease(session.core(), node.memory.address(), 64, Set.of(AccessRight.values()), 0xbad00));
         try (Batch batch = session.batch()) {
             batch.fetchAndAdd(good, 0, 1);
             batch.fetchAndAdd(good, 0, 1);
@@ -444,7 +445,8 @@ class ClientTest {
         session.relinquishAll(List.of(one, closed, other, one));
         session.relinquishAll(List.of(one));
         assertThat(node.requests).filteredOn(ControlMessage.Relinquish.class::isInstance).containsExactly(
-                new ControlMessage.Relinquish(List.of(closed.id())), new ControlMessage.Relinquish(List.of(one.id(), other.id())));
+                new ControlMessage.Relinquish(List.of(closed.held.id())),
+                new ControlMessage.Relinquish(List.of(one.held.id(), other.held.id())));
     }
 
     @Test

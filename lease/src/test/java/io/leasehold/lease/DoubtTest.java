@@ -72,7 +72,7 @@ class DoubtTest {
     void writeInDoubtStaysSoWhenItsLeaseEndsBeforeItIsRepeated() {
         client.node.script = (_, request) -> {
             if (request instanceof Activate) {
-                client.node.end(client.node.client(), lease.id());
+                client.node.end(client.node.client(), lease.held.id());
             }
             return null;
         };

@@ -99,7 +99,7 @@ public final class DoubtfulClient implements AutoCloseable {
 
     /// The deadline of the first lease as the node sees it, from its grant.
     Duration granted(Lease lease) {
-        return Duration.ofNanos(WordBits.unitsOf(word()) * node.client().leases.get(lease.id()).unitNanos());
+        return Duration.ofNanos(WordBits.unitsOf(word()) * node.client().leases.get(lease.held.id()).unitNanos());
     }
 
     @Override

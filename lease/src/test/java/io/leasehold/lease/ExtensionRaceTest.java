@@ -3,6 +3,7 @@ package io.leasehold.lease;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.leasehold.lease.internal.client.session.LeaseWord;
 import io.leasehold.lease.internal.protocol.ControlMessage;
 import io.leasehold.lease.internal.protocol.WordBits;
 import io.leasehold.rdma.WorkCompletionOpcode;
@@ -107,7 +108,7 @@ class ExtensionRaceTest {
     @Test
     void renewalThatTheHolderOvertakesDoesNotMoveTheDeadlineBack() {
         Lease lease = client.lease(Duration.ofSeconds(5));
-        LeaseWord word = new LeaseWord(client.session.core(), client.node.client().leases.get(lease.id()));
+        LeaseWord word = new LeaseWord(client.session.core(), client.node.client().leases.get(lease.held.id()));
         long second = Duration.ofSeconds(1).toNanos();
         long expected = word.seen();
         long desired = word.renewed(expected, second);
@@ -145,7 +146,7 @@ class ExtensionRaceTest {
                 thread.join();
             }
             Duration remaining = lease.remaining();
-            long begin = client.node.client().leases.get(lease.id()).beginNanos();
+            long begin = client.node.client().leases.get(lease.held.id()).beginNanos();
             long deadline = begin + Duration.ofSeconds(45).toNanos();
             assertThat(remaining.toNanos()).isGreaterThanOrEqualTo(deadline - client.session.core().clock().latestNodeNanos());
             lease.close();

@@ -63,7 +63,7 @@ final class GrantCostTest {
             });
             session.core().control().takeRidersFrom(departures::takeRiders);
 
-            departures.add(first.id());
+            departures.add(first.held.id());
 
             assertThat(second.join().isLive()).isTrue();
         }

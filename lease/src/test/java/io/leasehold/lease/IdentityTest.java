@@ -142,7 +142,7 @@ final class IdentityTest {
         Lease successor = other.acquire(page, LeaseRequest.write(page.address(), BYTES, TERM).withPatience(TERM));
         successor.fetchAndAdd(0, 7);
 
-        assertThatThrownBy(() -> session.core().names().replace("copy", "page", lapsing)).isInstanceOf(LeaseConflictException.class);
+        assertThatThrownBy(() -> new NodeNames(session.core()).replace("copy", "page", lapsing)).isInstanceOf(LeaseConflictException.class);
 
         assertThat(successor.fetchAndAdd(0, 0)).isEqualTo(7);
     }

@@ -92,7 +92,7 @@ final class LeaseEventsTest {
             Lease lease = session.acquireWrite(at, 64, LONG);
             List<RecordedEvent> events = record(() -> {
                 long outside = session.core().remote(at.offset() + 64);
-                assertThatThrownBy(() -> session.core().operations().atomic(Kind.FETCH_AND_ADD, lease.inChain(), outside, 1, 0))
+                assertThatThrownBy(() -> session.core().operations().atomic(Kind.FETCH_AND_ADD, lease.held, outside, 1, 0))
                         .isInstanceOf(AccessDeniedException.class);
                 assertThat(lease.fetchAndAdd(0, 1)).isZero();
                 // It has told before the next operation could be carried out, or just after.

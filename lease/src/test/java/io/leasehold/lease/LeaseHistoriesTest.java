@@ -218,6 +218,6 @@ final class LeaseHistoriesTest {
     }
 
     private static long atomic(Session session, Kind kind, long word, long first, long second) {
-        return session.core().operations().atomic(kind, session.core().wordRow().inChain(), word, first, second);
+        return session.core().operations().atomic(kind, session.core().wordRow(), word, first, second);
     }
 }

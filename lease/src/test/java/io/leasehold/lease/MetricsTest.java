@@ -74,7 +74,7 @@ final class MetricsTest {
         assertThatThrownBy(() -> session.acquireAsync(LeaseRequest.write(at, 64, LONG).withPatience(Duration.ZERO)).join())
                 .hasCauseInstanceOf(LeaseConflictException.class);
         long outside = session.core().remote(at.offset() + 64);
-        assertThatThrownBy(() -> session.core().operations().atomic(Kind.FETCH_AND_ADD, lease.inChain(), outside, 1, 0))
+        assertThatThrownBy(() -> session.core().operations().atomic(Kind.FETCH_AND_ADD, lease.held, outside, 1, 0))
                 .isInstanceOf(AccessDeniedException.class);
         assertThat(lease.fetchAndAdd(0, 1)).isZero();
         assertThat(gauge("session.leases", "session", "s")).isEqualTo(1);

@@ -1,6 +1,7 @@
 package io.leasehold.lease;
 
 import io.leasehold.lease.internal.client.control.SessionState.End;
+import io.leasehold.lease.internal.client.session.HeldLease;
 import java.util.Set;
 
 /// The package-private operations of the API's classes that tests in other packages need.
@@ -20,16 +21,16 @@ public final class PackageAccess {
 
     /// The rkey of `lease`.
     public static int key(Lease lease) {
-        return lease.key();
+        return lease.held.key();
     }
 
     /// The virtual address at the node of the first byte of `lease`.
     public static long remote(Lease lease) {
-        return lease.session().remote(lease.address().offset());
+        return lease.held.session().remote(lease.address().offset());
     }
 
     /// A lease of the same session as `genuine` that passes the client's checks, although the node never granted it.
     public static Lease forge(Lease genuine, long remote, long lengthBytes, int key) {
-        return new Lease(genuine.session(), remote, lengthBytes, Set.of(AccessRight.values()), key);
+        return new Lease(new HeldLease(genuine.held.session(), remote, lengthBytes, Set.of(AccessRight.values()), key));
     }
 }

@@ -36,7 +36,7 @@ public final class PublishedFaultsTest {
         /// Whoever extends a lease does not look whether it was still there.
         A_DEAD_LEASE_IS_EXTENDED(ClientTest.class, "extensionOfAnEndedLeaseFailsAndTellsTheHolder",
                 "Expecting code to raise a throwable",
-                in("LeaseWord.extend", "atomic", by("swapWithoutLooking"))),
+                in("internal.client.session.LeaseWord.extend", "atomic", by("swapWithoutLooking"))),
         /// A deadline outlives its lease, and ends the one that has its place now.
         A_STALE_DEADLINE_ENDS_A_LATER_LEASE(MemoryNodeTest.class, "theDeadlineOfALeaseEndsNoLaterOne", WRONGLY_REFUSED,
                 in("internal.node.grant.LeaseRegister.end", "cancel", SKIPPED),

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.lease.internal.membership.Registration;
+import io.leasehold.lease.internal.names.ReservedNames;
 import io.leasehold.lease.internal.protocol.WordBits;
 import io.leasehold.rdma.EndpointAddress;
 import java.time.Duration;
@@ -31,7 +32,7 @@ final class RecordedSharedStateTest {
         long word = catalogue.word(515);
         assertThat(HexFormat.of().toHexDigits(word)).isEqualTo("c07fdb97530eca86");
         assertThat(Catalogue.node(word)).isEqualTo(515);
-        assertThat(Catalogue.local("orders", word)).isEqualTo("orders@1fdb97530eca86");
+        assertThat(ReservedNames.local("orders", word)).isEqualTo("orders@1fdb97530eca86");
     }
 
     @Test

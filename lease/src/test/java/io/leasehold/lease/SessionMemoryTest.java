@@ -238,8 +238,8 @@ final class SessionMemoryTest {
         assertThatThrownBy(() -> readable.copyTo(0, writable, 1, 8)).isInstanceOf(OutOfBoundsException.class);
         assertThatThrownBy(() -> readable.copyTo(0, writable, 0, -1)).isInstanceOf(IllegalArgumentException.class);
 
-        long source = readable.id();
-        long target = writable.id();
+        long source = readable.held.id();
+        long target = writable.held.id();
         assertThat(List.of(new LeaseCopy(source, 0, source, 0, 8), new LeaseCopy(target, 0, target, 0, 8),
                 new LeaseCopy(source, 1, target, 0, 8), new LeaseCopy(source, 0, target, -1, 8), new LeaseCopy(source, 0, 99, 0, 8)))
                 .allSatisfy(copy -> assertThatThrownBy(() -> session.core().caller(0).orElseThrow()

@@ -86,7 +86,7 @@ class SessionTest {
     /// An access just outside a lease, past all checks of the client.
     private void provokeAccessError(Session which, Lease lease) {
         long outside = which.core().remote(lease.address().offset() + lease.lengthBytes());
-        which.core().operations().atomic(Kind.FETCH_AND_ADD, lease.inChain(), outside, 1, 0);
+        which.core().operations().atomic(Kind.FETCH_AND_ADD, lease.held, outside, 1, 0);
     }
 
     @Test
@@ -400,9 +400,8 @@ class SessionTest {
         }
         running.await();
         how.run();
-        for (Thread thread : threads) {
-            thread.join();
-        }
+        // A call may take the request timeout, and a quarter of it for its completions. The rest is for a busy machine.
+        Await.until(REQUEST_TIMEOUT.multipliedBy(2), "all callers have failed", () -> threads.stream().noneMatch(Thread::isAlive));
         assertThat(failures).hasSize(20).allMatch(LeaseException.class::isInstance);
         await(() -> lost.getCount() == 0);
         assertThatThrownBy(() -> session.allocate(64)).isInstanceOfAny(NodeUnavailableException.class,

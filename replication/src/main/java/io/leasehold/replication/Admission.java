@@ -1,6 +1,7 @@
 package io.leasehold.replication;
 
 import io.leasehold.lease.LeaseException;
+import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.replication.disk.DataDirectory;
 import io.leasehold.structures.internal.replicated.ClusterClient;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
@@ -38,7 +39,8 @@ final class Admission {
     /// The ids of the clusters of the other listed nodes that respond; 0 for a node that knows of none.
     private List<Long> clusters() {
         return IntStream.range(0, listed.size()).filter(node -> node != data.identity().node())
-                .mapToObj(node -> CompletableFuture.supplyAsync(() -> client.peers().describe(node, TIMEOUT), Thread::startVirtualThread))
+                .mapToObj(node -> CompletableFuture.supplyAsync(() -> client.peers().describe(node, TIMEOUT),
+                        Threads.virtual("leasehold-admission")::start))
                 .toList().stream().flatMap(status -> status.join().stream()).map(Answer.Status::cluster).toList();
     }
 

@@ -1,6 +1,7 @@
 package io.leasehold.replication;
 
 import io.leasehold.lease.AccessDeniedException;
+import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.replication.disk.DataDirectory;
 import io.leasehold.replication.raft.Groups;
 import io.leasehold.replication.raft.Proposer;
@@ -189,7 +190,7 @@ final class Keeper {
                 } catch (RuntimeException e) {
                     LOG.log(e instanceof AccessDeniedException ? Level.WARNING : Level.DEBUG, "node {0}: {1}", self, e.getMessage());
                 }
-            }, Thread::startVirtualThread);
+            }, Threads.virtual("leasehold-upkeep")::start);
         }
     }
 }

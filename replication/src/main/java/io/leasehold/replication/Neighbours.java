@@ -1,5 +1,6 @@
 package io.leasehold.replication;
 
+import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.structures.internal.replicated.Checkups;
 import io.leasehold.structures.internal.replicated.Peers;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
@@ -50,7 +51,7 @@ final class Neighbours {
         upgraded.retainAll(members);
         for (int node : members) {
             if (node != self && asking.add(node)) {
-                Thread.ofVirtual().name("leasehold-neighbour").start(() -> ask(node, aboutObjects));
+                Threads.virtual("leasehold-neighbour").start(() -> ask(node, aboutObjects));
             }
         }
     }

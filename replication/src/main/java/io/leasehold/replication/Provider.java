@@ -4,6 +4,7 @@ import com.google.common.base.Throwables;
 import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.call.Call;
 import io.leasehold.lease.call.CallProvider;
+import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.replication.disk.DataDirectory;
 import io.leasehold.replication.objects.ObjectHost;
 import io.leasehold.replication.raft.Groups;
@@ -43,7 +44,7 @@ final class Provider implements CallProvider {
     private final Health health;
     /// Ratis may block, as to store a vote, and a connection's thread must not.
     private final ExecutorService raftThreads =
-            Executors.newCachedThreadPool(Thread.ofPlatform().daemon().name("leasehold-raft").factory());
+            Executors.newCachedThreadPool(Threads.daemon("leasehold-raft").factory());
 
     /// @param groups gives `null` until the node has joined its cluster
     Provider(Guard guard, ReplicaQuotas quotas, ObjectHost objects, DataDirectory data, Supplier<@Nullable Groups> groups,

@@ -13,6 +13,7 @@ import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.rdma.Link;
 import io.leasehold.rdma.Tls;
+import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.rdma.text.HostPort;
 import io.leasehold.replication.disk.DataDirectory;
 import io.leasehold.replication.objects.ObjectHost;
@@ -26,6 +27,9 @@ import io.leasehold.structures.internal.replicated.Peers;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
 import io.leasehold.structures.internal.replicated.protocol.Layout;
 import io.leasehold.structures.internal.replicated.protocol.Request;
+import io.leasehold.structures.internal.retry.Pacing;
+import io.leasehold.structures.internal.retry.SystemSources;
+import io.leasehold.structures.internal.retry.TimeLimit;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.System.Logger.Level;
@@ -144,7 +148,8 @@ public final class ReplicationNode implements DurableNode {
     private void open(List<String> members) {
         Session applier = connect(guard.applier());
         applier.openOrCreate(Request.TARGET, Long.BYTES);
-        Tables memory = new Tables(applier, random, this::requireFit);
+        Pacing pacing = new SystemSources(options.clock(), SystemSources.PACING.random());
+        Tables memory = new Tables(applier, pacing, random, this::requireFit);
         tables = memory;
         Session own = connect(AccessPolicy.NODE_PRINCIPAL);
         int self = options.node();
@@ -153,7 +158,7 @@ public final class ReplicationNode implements DurableNode {
                 number -> number == self ? own.successor(Duration.ZERO) : own.companion(members.get(number))), options.clock());
         peers = others;
         others.bindTo(data.identity().cluster());
-        ClusterClient client = new ClusterClient(others, timeouts.stall(), options.clock(), random);
+        ClusterClient client = new ClusterClient(others, TimeLimit.fixed(timeouts.stall()), pacing, random);
         Neighbours neighbours = new Neighbours(self, others, options.clock());
         Admission admission = new Admission(data, client, members, members.isEmpty()
                 ? new HostPort(node.advertisedAddress().host(), OptionalInt.of(node.advertisedAddress().port())).text()
@@ -169,7 +174,7 @@ public final class ReplicationNode implements DurableNode {
         Watchdog watchdog = new Watchdog(data, () -> Optional.ofNullable(groups), health, timeouts, options.clock(), this::fail);
         watchdog.start(this::isControlThreadResponding);
         closers.push(watchdog::close);
-        Thread keeper = Thread.ofPlatform().daemon().name("leasehold-keeper-" + self)
+        Thread keeper = Threads.daemon("leasehold-keeper-" + self)
                 .start(() -> keep(admission, neighbours, client, surroundings));
         closers.push(() -> stop(keeper, neighbours));
         node.whenEnded().whenComplete((_, cause) -> {
@@ -265,7 +270,7 @@ public final class ReplicationNode implements DurableNode {
 
     /// The caller is a thread that closing waits for.
     private void closeInBackground() {
-        Thread.ofPlatform().name("leasehold-node-stop").start(this::close);
+        Threads.daemon("leasehold-node-stop").start(this::close);
     }
 
     private void stop(Thread keeper, Neighbours neighbours) {
@@ -299,7 +304,7 @@ public final class ReplicationNode implements DurableNode {
     @Override
     public void close() {
         stopping.countDown();
-        Thread closer = Thread.ofPlatform().daemon().name("leasehold-node-close").start(this::closeAll);
+        Thread closer = Threads.daemon("leasehold-node-close").start(this::closeAll);
         for (int second = 0; closer.isAlive() && second < CLOSE_SECONDS_MAX; second++) {
             Uninterruptibles.joinUninterruptibly(closer, Duration.ofSeconds(1));
             if (health.condition().isDiskHung() || health.condition().isControlThreadHung()) {
@@ -308,7 +313,7 @@ public final class ReplicationNode implements DurableNode {
         }
         if (closer.isAlive()) {
             LOG.log(Level.WARNING, "node " + options.node() + " ends without waiting for its replicas, which hang");
-            Thread.ofPlatform().daemon().name("leasehold-node-close").start(node::close);
+            Threads.daemon("leasehold-node-close").start(node::close);
         }
         Throwable cause = failure;
         boolean _ = cause == null ? ended.complete(null) : ended.completeExceptionally(cause);

@@ -1,5 +1,6 @@
 package io.leasehold.replication;
 
+import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.replication.disk.DataDirectory;
 import io.leasehold.replication.raft.Groups;
 import io.leasehold.replication.raft.Timeouts;
@@ -54,7 +55,7 @@ final class Watchdog implements AutoCloseable {
     }
 
     private void repeat(String name, Duration pause, int pausesPerRun, CheckedRunnable<IOException> step) {
-        Thread.ofPlatform().daemon().name("leasehold-" + name + "-" + data.identity().node()).start(() -> {
+        Threads.daemon("leasehold-" + name + "-" + data.identity().node()).start(() -> {
             try {
                 long nanos = 0;
                 long earlierNanos = 0;

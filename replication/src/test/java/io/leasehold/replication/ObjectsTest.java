@@ -29,7 +29,9 @@ import io.leasehold.structures.ObjectOperationException;
 import io.leasehold.structures.ObjectType;
 import io.leasehold.structures.RemoteSortedMap;
 import io.leasehold.structures.ReplicatedObject;
-import io.leasehold.structures.internal.replicated.ClusterClient;
+import io.leasehold.structures.internal.retry.Retry;
+import io.leasehold.structures.internal.retry.SystemSources;
+import io.leasehold.structures.internal.retry.TimeLimit;
 import io.leasehold.testkit.Await;
 import java.io.IOException;
 import java.net.URL;
@@ -75,7 +77,7 @@ final class ObjectsTest {
     }
 
     private static long applied(Leasehold client) {
-        return ClusterClient.of(client.session(), LONG).peers().describe(0, LONG).orElseThrow().replicas().getLast().applied();
+        return TestCluster.raw(client.session()).peers().describe(0, LONG).orElseThrow().replicas().getLast().applied();
     }
 
     @Test
@@ -244,7 +246,9 @@ final class ObjectsTest {
         try (Leasehold client = Leasehold.embedded(root)) {
             ReplicatedObject<Step, Long> ledger = client.object("ledger", LEDGER).replicas(1).open();
             ledger.apply(MIX);
-            ReplicatedObject<Step, Long> hasty = client.object("ledger", LEDGER).timeout(Duration.ofMillis(300)).open();
+            // Only the queries are to fail by the short timeout.
+            ReplicatedObject<Step, Long> hasty = new Retry("opening", TimeLimit.fixed(LONG), SystemSources.PACING).run(Retry.REPEATABLE,
+                    client.object("ledger", LEDGER).timeout(Duration.ofMillis(300))::open);
             for (int i = 0; i < 2 * threads + 2; i++) {
                 assertThatThrownBy(() -> hasty.apply(Step.of(Verb.STALL_QUERY, 0))).isInstanceOf(NodeUnavailableException.class);
             }

@@ -163,7 +163,7 @@ final class ReplicatedStructuresTest {
 
     /// The entries that the most advanced replicas of all groups have applied.
     private long entries() {
-        Peers peers = ClusterClient.of(client.session(), LONG).peers();
+        Peers peers = TestCluster.raw(client.session()).peers();
         return IntStream.range(0, 3).boxed().flatMap(node -> peers.describe(node, LONG).orElseThrow().replicas().stream())
                 .collect(Collectors.toMap(Answer.Progress::group, Answer.Progress::applied, Math::max)).values().stream()
                 .mapToLong(Long::longValue).sum();
@@ -264,7 +264,7 @@ final class ReplicatedStructuresTest {
     @Test
     void noClientCanChangeAReplicaItself() {
         map("guarded").replicas(3).open().put(1L, 2L);
-        ClusterClient raw = ClusterClient.of(client.session(), LONG);
+        ClusterClient raw = TestCluster.raw(client.session());
         Place place = raw.onCatalogue(new Operation.Find("guarded"), raw.begin("test")).structure().orElseThrow().places().getFirst();
         ClusterClient.Reply reply = raw.ask(place.group(), new Request.Authorise(place.slot()), raw.begin("test"));
         String name = ((Answer.Authority) reply.response().answer()).heap();

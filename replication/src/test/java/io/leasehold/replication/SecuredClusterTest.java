@@ -108,7 +108,7 @@ final class SecuredClusterTest {
         assertThatThrownBy(() -> client("ops").principal(AccessPolicy.NODE_PRINCIPAL).connect()).isInstanceOf(AccessDeniedException.class);
         assertThatThrownBy(() -> connect("stranger")).isInstanceOf(AccessDeniedException.class);
         // Not even the right to administer every name is enough.
-        ClusterClient raw = ClusterClient.of(ops.session(), TestCluster.LONG);
+        ClusterClient raw = TestCluster.raw(ops.session());
         for (ThrowingCallable call : List.<ThrowingCallable>of(() -> raw.ask(0, new Request.Raft(0, new byte[0]), raw.begin("test")),
                 () -> raw.onCatalogue(new Operation.Join(1, 5, "127.0.0.1:1"), raw.begin("test")),
                 () -> raw.onCatalogue(new Operation.Moved(0, List.of(1)), raw.begin("test")))) {

@@ -25,6 +25,8 @@ import io.leasehold.structures.internal.replicated.protocol.Answer;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.replicated.protocol.Place;
 import io.leasehold.structures.internal.replicated.protocol.Request;
+import io.leasehold.structures.internal.retry.SystemSources;
+import io.leasehold.structures.internal.retry.TimeLimit;
 import io.leasehold.testkit.Await;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -32,6 +34,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Random;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -104,8 +107,8 @@ final class SickMemberTest {
             Leasehold client = cluster.connect();
             map(client, 1).put(0, new byte[0]);
             AtomicLong seconds = new AtomicLong();
-            ClusterClient late = new ClusterClient(ClusterClient.of(client.session(), LONG).peers(), Duration.ofHours(1),
-                    () -> TimeUnit.SECONDS.toNanos(seconds.incrementAndGet()), new SplittableRandom(1));
+            ClusterClient late = new ClusterClient(TestCluster.raw(client.session()).peers(), TimeLimit.fixed(Duration.ofHours(1)),
+                    new SystemSources(() -> TimeUnit.SECONDS.toNanos(seconds.incrementAndGet()), new Random(1)), new SplittableRandom(1));
             Place place = late.onCatalogue(new Operation.Find("map"), late.begin("test")).structure().orElseThrow().places().getFirst();
             ReplicaReader reader = new ReplicaReader(late, place, "map", MapOptions.defaults(), AccessPath.ONE_SIDED, true);
 
@@ -213,7 +216,7 @@ final class SickMemberTest {
         try (TestCluster cluster = cluster(1, NODE, 20_000)) {
             Leasehold client = cluster.connect();
             map(client, 1).put(0, new byte[1]);
-            ClusterClient raw = ClusterClient.of(client.session(), LONG);
+            ClusterClient raw = TestCluster.raw(client.session());
             raw.peers().describe(0, LONG).ifPresent(status -> raw.peers().adopt(status.layout()));
             Answer answer = raw.ask(GROUP, new Request.Authorise(0), raw.begin("test")).response().answer();
             assertThat(Duration.ofNanos(((Answer.Authority) answer).remainingNanos()))

@@ -5,9 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.leasehold.lease.DurableNode;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.NodeSettings;
+import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.Members;
+import io.leasehold.structures.internal.replicated.ClusterClient;
+import io.leasehold.structures.internal.retry.SystemSources;
+import io.leasehold.structures.internal.retry.TimeLimit;
 import io.leasehold.testkit.Await;
 import io.leasehold.testsupport.Ports;
 import java.nio.file.Path;
@@ -96,6 +100,11 @@ public final class TestCluster implements AutoCloseable {
     public Leasehold connect(SessionOptions session) {
         clients.add(Leasehold.builder().nodes(String.join(",", addresses)).options(session).connect());
         return clients.getLast();
+    }
+
+    /// A client that speaks the protocol without a handle.
+    public static ClusterClient raw(Session session) {
+        return ClusterClient.of(session, TimeLimit.fixed(LONG), SystemSources.PACING);
     }
 
     /// The replicas of a group at the members that respond, by node.

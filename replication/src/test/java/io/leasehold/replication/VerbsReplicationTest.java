@@ -12,7 +12,6 @@ import io.leasehold.structures.Codec;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.Members;
 import io.leasehold.structures.RemoteHashMap;
-import io.leasehold.structures.internal.replicated.ClusterClient;
 import io.leasehold.structures.internal.replicated.Peers;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
 import io.leasehold.testkit.Await;
@@ -71,7 +70,7 @@ final class VerbsReplicationTest {
 
     /// A read through the log takes an entry. The leader's authority takes some too, so a slow round may have to be repeated.
     private static void assertReadOneSidedly(Leasehold client, Map<Integer, Integer> map, Map<Integer, Integer> expected) {
-        Peers peers = ClusterClient.of(client.session(), LONG).peers();
+        Peers peers = TestCluster.raw(client.session()).peers();
         Await.until(LONG, "reads take far fewer entries than there are keys", () -> {
             int leader = TestCluster.leader(client, GROUP);
             long first = applied(peers, leader);

@@ -2,7 +2,6 @@ package io.leasehold.structures;
 
 import com.google.common.base.Preconditions;
 import com.google.common.base.Utf8;
-import io.leasehold.lease.Session;
 import io.leasehold.structures.internal.arena.FaultHandler;
 import io.leasehold.structures.internal.arena.Frames;
 import io.leasehold.structures.internal.arena.MappedFrames;
@@ -13,8 +12,8 @@ import io.leasehold.structures.internal.arena.Pages;
 import io.leasehold.structures.internal.arena.PrivateFrames;
 import io.leasehold.structures.internal.arena.Store;
 import io.leasehold.structures.internal.arena.TemporaryStore;
-import io.leasehold.structures.internal.memory.Durations;
-import io.leasehold.structures.internal.memory.leased.SystemSources;
+import io.leasehold.structures.internal.type.HandleSettings;
+import io.leasehold.structures.internal.type.Opener;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.function.Consumer;
@@ -26,15 +25,15 @@ public final class ArenaBuilder {
     /// The names of the arena's parts add a suffix.
     private static final int NAME_BYTES_MAX = 160;
 
-    private final Session session;
+    private final Opener opener;
     private final Consumer<RemoteArena> onOpen;
     private @Nullable String name;
     private long residentBytes = 64 << 20;
-    private Duration timeout = MapOptions.defaults().timeout();
+    private HandleSettings settings = HandleSettings.of("ArenaBuilder.timeout");
     private @Nullable Consumer<? super Throwable> onFaultFailure;
 
-    ArenaBuilder(Session session, Consumer<RemoteArena> onOpen) {
-        this.session = Objects.requireNonNull(session, "session");
+    ArenaBuilder(Opener opener, Consumer<RemoteArena> onOpen) {
+        this.opener = opener;
         this.onOpen = onOpen;
     }
 
@@ -56,7 +55,7 @@ public final class ArenaBuilder {
 
     /// Sets how long the arena retries a transfer while a node is away, and how long [#open] waits for another opener to leave.
     public ArenaBuilder timeout(Duration limit) {
-        timeout = MapOptions.defaults().withTimeout(limit).timeout();
+        settings = settings.withTimeout(limit);
         return this;
     }
 
@@ -83,8 +82,8 @@ public final class ArenaBuilder {
         // What has to be closed if the next step fails.
         Runnable undo = frames::close;
         try {
-            Nodes nodes = nodes();
-            Store store = name == null ? new TemporaryStore(nodes) : NamedStore.open(nodes, name, SystemSources.RANDOM);
+            Nodes nodes = new Nodes(opener.session(), settings.timeout(), opener.pacing());
+            Store store = name == null ? new TemporaryStore(nodes) : NamedStore.open(nodes, name, opener.pacing().random());
             undo = () -> {
                 frames.close();
                 store.close();
@@ -99,13 +98,5 @@ public final class ArenaBuilder {
             undo.run();
             throw e;
         }
-    }
-
-    void destroy() {
-        NamedStore.destroy(nodes(), Objects.requireNonNull(name, "name"), SystemSources.RANDOM);
-    }
-
-    private Nodes nodes() {
-        return new Nodes(session, Durations.nanos(timeout), SystemSources.NANOS);
     }
 }

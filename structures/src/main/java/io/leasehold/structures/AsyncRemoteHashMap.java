@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// They are carried out by a bounded set of virtual threads, in any order: one that has to come after another is chained to its
 /// future. A future fails with [java.util.concurrent.RejectedExecutionException] if 65,536 operations of the handle are pending.
+/// A callback may block. An operation that has not begun within the handle's timeout fails without effect.
 /// Do not change a key, value or collection until its operation has completed.
 ///
 /// If `cancel` returns `true`, the operation has changed nothing and never will; for a write in flight it returns `false`. Completing

@@ -1,9 +1,9 @@
 package io.leasehold.structures;
 
 import io.leasehold.structures.internal.async.AsyncWorkers;
-import io.leasehold.structures.internal.memory.Durations;
 import io.leasehold.structures.internal.queue.Blocking;
 import io.leasehold.structures.internal.queue.Taken;
+import io.leasehold.structures.internal.retry.Durations;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -1,6 +1,5 @@
 package io.leasehold.structures;
 
-import io.leasehold.structures.internal.handle.StructureCalls;
 import java.lang.foreign.MemorySegment;
 import java.util.List;
 import java.util.Map;
@@ -20,7 +19,7 @@ public interface Codec<T> {
     /// Strings, as UTF-8.
     Codec<String> UTF_8 = new StandardCodecs.Utf8();
     /// Byte arrays, as they are.
-    Codec<byte[]> BYTES = new StandardCodecs.Bytes();
+    Codec<byte[]> BYTES = new StandardCodecs.Bytes("bytes");
     /// Integers, 4 bytes little-endian.
     Codec<Integer> INT = new StandardCodecs.Int32();
     /// Long integers, 8 bytes little-endian.
@@ -73,7 +72,7 @@ public interface Codec<T> {
 
     /// A codec that passes the stored bytes of the codec `name` through, for tools that copy or show any structure.
     static Codec<byte[]> raw(String name) {
-        return StructureCalls.rawCodec(name);
+        return new StandardCodecs.Bytes(name);
     }
 
     /// The name of the encoding, 1 to 60 bytes of UTF-8.

@@ -1,5 +1,7 @@
 package io.leasehold.structures;
 
+import io.leasehold.structures.internal.counter.CounterType;
+import io.leasehold.structures.internal.type.HandleSettings;
 import java.time.Duration;
 import java.util.Objects;
 
@@ -7,9 +9,7 @@ import java.util.Objects;
 public final class CounterBuilder {
     private final Leasehold client;
     private final String name;
-    private Duration timeout = MapOptions.defaults().timeout();
-    private boolean recreates;
-    private Replication replication = Replication.UNSPECIFIED;
+    private HandleSettings settings = HandleSettings.of("CounterBuilder.timeout");
 
     CounterBuilder(Leasehold client, String name) {
         this.client = client;
@@ -20,34 +20,31 @@ public final class CounterBuilder {
     ///
     /// @throws IllegalArgumentException if it is not positive
     public CounterBuilder timeout(Duration limit) {
-        if (!limit.isPositive()) {
-            throw new IllegalArgumentException("the timeout must be positive, but is " + limit);
-        }
-        timeout = limit;
+        settings = settings.withTimeout(limit);
         return this;
     }
 
     /// Has the handle go on from 0 when the counter is destroyed, or is lost with a restarted node.
     public CounterBuilder recreateIfLost() {
-        recreates = true;
+        settings = settings.recreating();
         return this;
     }
 
     /// See [MapBuilder#replicas].
     public CounterBuilder replicas(int count) {
-        replication = replication.withReplicas(count);
+        settings = settings.withReplicas(count);
         return this;
     }
 
     /// See [MapBuilder#replicasOn].
     public CounterBuilder replicasOn(int... nodes) {
-        replication = replication.on(nodes);
+        settings = settings.on(nodes);
         return this;
     }
 
     /// See [MapBuilder#readsThroughLog].
     public CounterBuilder readsThroughLog() {
-        replication = replication.throughLog();
+        settings = settings.throughLog();
         return this;
     }
 
@@ -55,6 +52,6 @@ public final class CounterBuilder {
     ///
     /// @throws IllegalArgumentException if the name is that of a map or a queue
     public RemoteAtomicLong open() {
-        return client.own(RemoteAtomicLong.open(client.session(), name, timeout, recreates, replication));
+        return client.own(new RemoteAtomicLong(name, CounterType.TYPE.open(client.opener, name, settings)));
     }
 }

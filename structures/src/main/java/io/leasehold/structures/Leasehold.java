@@ -1,6 +1,7 @@
 package io.leasehold.structures;
 
 import com.google.common.base.CharMatcher;
+import com.google.common.base.Throwables;
 import com.google.common.collect.MapMaker;
 import io.leasehold.lease.Cluster;
 import io.leasehold.lease.DurableNode;
@@ -10,11 +11,24 @@ import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.rdma.Tls;
-import io.leasehold.structures.internal.arena.NamedStore;
+import io.leasehold.structures.internal.bytes.MemoryType;
+import io.leasehold.structures.internal.counter.CounterType;
+import io.leasehold.structures.internal.inventory.Inventory;
+import io.leasehold.structures.internal.inventory.StructureTypes;
+import io.leasehold.structures.internal.map.MapType;
+import io.leasehold.structures.internal.queue.QueueType;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
+import io.leasehold.structures.internal.retry.Retry;
+import io.leasehold.structures.internal.retry.SystemSources;
+import io.leasehold.structures.internal.retry.TimeLimit;
 import io.leasehold.structures.internal.sorted.SortedMapType;
+import io.leasehold.structures.internal.type.Description;
+import io.leasehold.structures.internal.type.Opener;
 import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -22,7 +36,9 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// A client of a memory node or a cluster, which opens maps, queues and counters by name and reconnects by itself. Thread-safe.
@@ -36,34 +52,28 @@ import org.jspecify.annotations.Nullable;
 public final class Leasehold implements AutoCloseable {
     private static final long EMBEDDED_BYTES = 256 << 20;
 
-    private final Session session;
-    private final boolean ownsSession;
-    /// What the client has opened besides its session, such as an embedded node.
+    final Opener opener;
+    /// Closes what the client owns besides its handles, such as its session and an embedded node.
     private final Runnable closeRest;
     /// Weak keys compare by reference, which a map's own `equals` does not, and let go of handles that the program has dropped.
-    private final Set<RemoteHashMap<?, ?>> maps = Collections.newSetFromMap(new MapMaker().weakKeys().makeMap());
-    private final Set<RemoteQueue<?>> queues = Collections.newSetFromMap(new MapMaker().weakKeys().makeMap());
-    private final Set<RemoteAtomicLong> counters = Collections.newSetFromMap(new MapMaker().weakKeys().makeMap());
-    private final Set<ReplicatedMemory> memories = Collections.newSetFromMap(new MapMaker().weakKeys().makeMap());
-    private final Set<ReplicatedObject<?, ?>> objects = Collections.newSetFromMap(new MapMaker().weakKeys().makeMap());
+    private final Set<AutoCloseable> handles = Collections.newSetFromMap(new MapMaker().weakKeys().makeMap());
     /// These are held strongly, because they have dirty pages to flush.
     private final Set<RemoteArena> arenas = ConcurrentHashMap.newKeySet();
     private final ConcurrentMap<String, RemoteLock> locks = new MapMaker().weakValues().makeMap();
     private final AtomicBoolean isClosed = new AtomicBoolean();
 
-    private Leasehold(Session session, Runnable closeRest) {
-        this(session, true, closeRest);
+    Leasehold(Opener opener, Runnable closeRest) {
+        this.opener = opener;
+        this.closeRest = closeRest;
     }
 
-    private Leasehold(Session session, boolean ownsSession, Runnable closeRest) {
-        this.ownsSession = ownsSession;
-        this.session = session;
-        this.closeRest = closeRest;
+    private Leasehold(Supplier<Session> session, Runnable closeRest) {
+        this(new Opener(session, SystemSources.PACING, StructureTypes.ALL), closeRest);
     }
 
     /// Connects with the default options; see [Builder#nodes(String)].
     ///
-    /// @throws io.leasehold.lease.NodeUnavailableException if no node can be reached
+    /// @throws io.leasehold.lease.NodeUnavailableException if no node can be reached within [SessionOptions#connectTimeout()]
     public static Leasehold connect(String nodes) {
         return builder().nodes(nodes).connect();
     }
@@ -84,7 +94,8 @@ public final class Leasehold implements AutoCloseable {
 
     /// Returns a client on a session that the caller owns. Closing the client closes only its handles.
     public static Leasehold on(Session session) {
-        return new Leasehold(Objects.requireNonNull(session, "session"), false, () -> { });
+        Objects.requireNonNull(session, "session");
+        return new Leasehold(() -> session, () -> { });
     }
 
     /// Returns a builder for a client with other options.
@@ -114,20 +125,19 @@ public final class Leasehold implements AutoCloseable {
 
     /// Begins to open the [ReplicatedObject] `name`, whose type the nodes must have too.
     public <O, R> ObjectBuilder<ReplicatedObject<O, R>> object(String name, ObjectType<?, O, R> type) {
-        return new ObjectBuilder<>(this, new Spec(Spec.Kind.OBJECT, name, Spec.signature(type), 0, 0),
-                (opened, trustsClocks) -> own(new ReplicatedObject<>(opened, type, trustsClocks)));
+        return new ObjectBuilder<>(this, Description.of(StructureTypes.OBJECT, name, Spec.signature(type).toArray(String[]::new)),
+                store -> own(new ReplicatedObject<>(store, type)));
     }
 
     /// Begins to open the [RemoteSortedMap] `name`.
     public <K, V> ObjectBuilder<RemoteSortedMap<K, V>> sortedMap(String name, KeyOrder<K> keys, Codec<V> values) {
-        return new ObjectBuilder<>(this, new Spec(Spec.Kind.SORTED_MAP, name, List.of(keys.name(), values.name()), 0, 0),
-                (opened, trustsClocks) -> new RemoteSortedMap<>(own(new ReplicatedObject<>(opened, new SortedMapType(), trustsClocks)),
-                        keys, values));
+        return new ObjectBuilder<>(this, Description.of(StructureTypes.SORTED_MAP, name, keys.name(), values.name()),
+                store -> new RemoteSortedMap<>(own(new ReplicatedObject<>(store, new SortedMapType())), keys, values));
     }
 
     /// Begins to open a [RemoteArena]. The client closes it, and so flushes it, unless the caller does so first.
     public ArenaBuilder arena() {
-        return new ArenaBuilder(session, arena -> {
+        return new ArenaBuilder(opener, arena -> {
             arenas.removeIf(RemoteArena::isClosed);
             arenas.add(arena);
         });
@@ -135,143 +145,109 @@ public final class Leasehold implements AutoCloseable {
 
     /// Returns the client's one handle of the lock `name`. Closing the client ends a hold on it.
     public RemoteLock lock(String name) {
-        return locks.computeIfAbsent(name, _ -> RemoteLock.open(session, name));
+        return locks.computeIfAbsent(name, _ -> new RemoteLock(opener, name, InstantSource.system()));
     }
 
     /// The structures that the client may read, by name. It takes a few round trips for each.
     ///
     /// @throws UnsupportedOperationException if a node is of version 0.1.0, which cannot list them; [#describe] works there
     public List<StructureInfo> list() {
-        return new Inventory(session).list();
+        return new Inventory(opener).list().map(StructureInfo::new)
+                .sorted(Comparator.comparing(StructureInfo::name).thenComparing(StructureInfo::kind)).toList();
     }
 
     /// What `name` stands for. A map, queue or counter comes before memory of the same name, and that before a lock.
     public Optional<StructureInfo> describe(String name) {
-        return new Inventory(session).describe(Objects.requireNonNull(name, "name"));
+        return new Inventory(opener).describe(Objects.requireNonNull(name, "name")).map(StructureInfo::new);
     }
 
     /// The members of the durable cluster.
     ///
     /// @throws IllegalArgumentException if the client's nodes are not durable
     public Members members() {
-        return new Members(session);
+        return new Members(session(), opener.pacing());
     }
 
     /// Destroys the [ReplicatedMemory] `name`.
     ///
     /// @throws NoSuchNameException if there is none
     public void destroyMemory(String name) {
-        destroyReplicated(Spec.Kind.MEMORY, name);
+        opener.destroy(MemoryType.TYPE, name);
     }
 
     /// Destroys the [ReplicatedObject] `name`, also if the nodes cannot run it.
     ///
     /// @throws NoSuchNameException if there is none
     public void destroyObject(String name) {
-        destroyReplicated(Spec.Kind.OBJECT, name);
+        opener.destroy(StructureTypes.OBJECT, name);
     }
 
     /// Destroys the [RemoteSortedMap] `name`.
     ///
     /// @throws NoSuchNameException if there is none
     public void destroySortedMap(String name) {
-        destroyReplicated(Spec.Kind.SORTED_MAP, name);
-    }
-
-    private void destroyReplicated(Spec.Kind kind, String name) {
-        if (!Replication.destroy(session, kind, name)) {
-            throw NoSuchNameException.of("there is no replicated " + kind.noun() + " '" + name + "'", null);
-        }
+        opener.destroy(StructureTypes.SORTED_MAP, name);
     }
 
     /// Destroys what [#list] or [#describe] has found, of any kind.
     ///
     /// @throws NoSuchNameException if it is gone
     public void destroy(StructureInfo structure) {
-        String name = structure.name();
-        switch (structure.kind()) {
-            case MAP -> destroyMap(name);
-            case QUEUE -> destroyQueue(name);
-            case COUNTER -> destroyCounter(name);
-            case OBJECT -> destroyObject(name);
-            case SORTED_MAP -> destroySortedMap(name);
-            case LOCK -> RemoteLock.destroy(session, name);
-            case MEMORY -> {
-                if (structure.replicas() > 0) {
-                    destroyMemory(name);
-                } else if (NamedStore.isArena(session.successor(MapOptions.defaults().timeout()), name, structure.capacity())) {
-                    RemoteArena.destroy(session, name);
-                } else {
-                    session.successor(MapOptions.defaults().timeout()).freeNamed(name);
-                }
-            }
-            case OTHER -> session.successor(MapOptions.defaults().timeout()).destroyHeap(name);
+        if (structure.replicas() > 0) {
+            opener.destroy(structure.description.type(), structure.name());
+        } else {
+            structure.description.type().destroy(opener, structure.name());
         }
     }
 
     /// See [RemoteHashMap#destroy].
     public void destroyMap(String name) {
-        RemoteHashMap.destroy(session, name);
+        opener.destroy(MapType.TYPE, name);
     }
 
     /// See [RemoteQueue#destroy].
     public void destroyQueue(String name) {
-        RemoteQueue.destroy(session, name);
+        opener.destroy(QueueType.TYPE, name);
     }
 
     /// See [RemoteAtomicLong#destroy].
     public void destroyCounter(String name) {
-        RemoteAtomicLong.destroy(session, name);
+        opener.destroy(CounterType.TYPE, name);
     }
 
     /// The session that the client connected, for raw leases and reports. It may have ended since: see [Session#successor].
     public Session session() {
-        return session;
+        return opener.session();
     }
 
-    <K, V> RemoteHashMap<K, V> own(RemoteHashMap<K, V> map) {
-        maps.add(map);
-        return map;
-    }
-
-    <E> RemoteQueue<E> own(RemoteQueue<E> queue) {
-        queues.add(queue);
-        return queue;
-    }
-
-    RemoteAtomicLong own(RemoteAtomicLong counter) {
-        counters.add(counter);
-        return counter;
-    }
-
-    ReplicatedMemory own(ReplicatedMemory memory) {
-        memories.add(memory);
-        return memory;
-    }
-
-    private <O, R> ReplicatedObject<O, R> own(ReplicatedObject<O, R> object) {
-        objects.add(object);
-        return object;
+    <H extends AutoCloseable> H own(H handle) {
+        handles.add(handle);
+        return handle;
     }
 
     /// Closes the handles that are still open, the session, and an embedded node. Closing twice is harmless.
     @Override
     public void close() {
-        if (isClosed.compareAndSet(false, true)) {
+        if (!isClosed.compareAndSet(false, true)) {
+            return;
+        }
+        List<AutoCloseable> all = new ArrayList<>();
+        locks.values().forEach(lock -> all.add(lock::close));
+        handles.stream().sorted(Comparator.comparing(handle -> !(handle instanceof RemoteQueue))).forEach(all::add);
+        all.add(opener);
+        all.addAll(arenas);
+        all.add(closeRest::run);
+        List<Throwable> failures = new ArrayList<>();
+        for (AutoCloseable each : all) {
             try {
-                locks.values().forEach(RemoteLock::close);
-                queues.forEach(RemoteQueue::close);
-                maps.forEach(RemoteHashMap::close);
-                counters.forEach(RemoteAtomicLong::close);
-                memories.forEach(ReplicatedMemory::close);
-                objects.forEach(ReplicatedObject::close);
-                RemoteArena.closeAll(arenas);
-            } finally {
-                if (ownsSession) {
-                    session.close();
-                }
-                closeRest.run();
+                each.close();
+            } catch (Exception | Error e) {
+                failures.add(e);
             }
+        }
+        if (!failures.isEmpty()) {
+            failures.stream().skip(1).forEach(failures.getFirst()::addSuppressed);
+            Throwables.throwIfUnchecked(failures.getFirst());
         }
     }
 
@@ -282,6 +258,7 @@ public final class Leasehold implements AutoCloseable {
         private Tls tls = Tls.NONE;
         private @Nullable String token;
         private @Nullable ConnectionListener listener;
+        private boolean isLazy;
 
         private Builder() {
         }
@@ -297,7 +274,7 @@ public final class Leasehold implements AutoCloseable {
                 return this;
             }
             String node = CharMatcher.anyOf(",;").or(CharMatcher.whitespace()).trimFrom(nodes);
-            target = builder -> builder.watched(new Leasehold(Session.connect(node, builder.options, builder.secured()), () -> { }), null);
+            target = builder -> builder.start((chosen, secured) -> Session.connect(node, chosen, secured), null, () -> { });
             return this;
         }
 
@@ -309,7 +286,7 @@ public final class Leasehold implements AutoCloseable {
         }
 
         private Leasehold connectTo(Cluster cluster) {
-            return watched(new Leasehold(Session.connect(cluster, options, secured()), () -> { }), cluster);
+            return start((chosen, secured) -> Session.connect(cluster, chosen, secured), cluster, () -> { });
         }
 
         /// Starts a node in this process, which ends with the client.
@@ -317,7 +294,7 @@ public final class Leasehold implements AutoCloseable {
             Objects.requireNonNull(nodeOptions, "nodeOptions");
             target = builder -> {
                 MemoryNode node = MemoryNode.start(nodeOptions);
-                return builder.owning(node, node::close);
+                return builder.start((chosen, _) -> Session.connect(node.address(), chosen), null, node::close);
             };
             return this;
         }
@@ -328,14 +305,25 @@ public final class Leasehold implements AutoCloseable {
             Objects.requireNonNull(data, "data");
             target = builder -> {
                 DurableNode durable = DurableNode.start(nodeOptions, data, List.of());
-                return builder.owning(durable.node(), durable::close);
+                return builder.start((chosen, _) -> Session.connect(durable.node().address(), chosen), null, durable::close);
             };
             return this;
         }
 
-        private Leasehold owning(MemoryNode node, Runnable closeNode) {
+        private Leasehold start(BiFunction<SessionOptions, Tls, Session> connect, @Nullable Cluster cluster, Runnable closeNode) {
             try {
-                return watched(new Leasehold(Session.connect(node.address(), options), closeNode), null);
+                SessionOptions chosen = options;
+                Tls secured = token == null ? tls : tls.withToken(token);
+                Retry retry = new Retry("connecting", new TimeLimit(chosen.connectTimeout(), "SessionOptions.connectTimeout"),
+                        SystemSources.PACING);
+                Connection connection = new Connection(() -> connect.apply(chosen, secured), retry, cluster, listener);
+                if (!isLazy) {
+                    connection.session();
+                }
+                return new Leasehold(connection::session, () -> {
+                    connection.close();
+                    closeNode.run();
+                });
             } catch (RuntimeException e) {
                 closeNode.run();
                 throw e;
@@ -365,19 +353,22 @@ public final class Leasehold implements AutoCloseable {
             return this;
         }
 
-        private Tls secured() {
-            return token == null ? tls : tls.withToken(token);
-        }
-
         /// Reports the state of each node's connection. The client then stays connected to all nodes, also while it is idle.
         public Builder listener(ConnectionListener connectionListener) {
             listener = Objects.requireNonNull(connectionListener, "listener");
             return this;
         }
 
-        /// Connects.
+        /// Has [#connect] return at once. The first call that needs a node, such as `open`, then connects or fails as that would have.
+        /// After a failure, the next call tries again.
+        public Builder lazy() {
+            isLazy = true;
+            return this;
+        }
+
+        /// Connects, and keeps trying while the nodes are not up yet.
         ///
-        /// @throws io.leasehold.lease.NodeUnavailableException if no node can be reached
+        /// @throws io.leasehold.lease.NodeUnavailableException if no node can be reached within [SessionOptions#connectTimeout()]
         /// @throws io.leasehold.lease.AccessDeniedException if either side does not accept the other's certificate or token
         /// @throws IllegalStateException if the builder was not told where to connect
         public Leasehold connect() {
@@ -385,20 +376,6 @@ public final class Leasehold implements AutoCloseable {
                 throw new IllegalStateException("say where to connect, by nodes(…), cluster(…) or embedded(…)");
             }
             return target.apply(this);
-        }
-
-        private Leasehold watched(Leasehold client, @Nullable Cluster cluster) {
-            ConnectionListener told = listener;
-            if (told != null) {
-                Set<Integer> watched = ConcurrentHashMap.newKeySet();
-                Runnable watchNew = () -> client.session.nodes().stream().filter(watched::add)
-                        .forEach(node -> new ConnectionWatch(client.session, node, told, client.isClosed::get).start());
-                if (cluster != null) {
-                    cluster.onChange(watchNew);
-                }
-                watchNew.run();
-            }
-            return client;
         }
     }
 }

@@ -1,6 +1,7 @@
 package io.leasehold.structures;
 
 import io.leasehold.lease.LeaseException;
+import io.leasehold.structures.internal.handle.Share;
 import io.leasehold.structures.internal.map.Change;
 import io.leasehold.structures.internal.map.MapDriver;
 import io.leasehold.structures.internal.map.MapStore;
@@ -31,7 +32,7 @@ public final class MapBatch<K, V> {
     /// A load leaves its attachment after so many keys, so that a sweep need not wait for all of it.
     private static final int LOAD_KEYS = 16 * MapDriver.BATCH_KEYS;
 
-    private final MapStore<K, V> store;
+    private final Share<MapStore<K, V>> store;
     private final MapStore.Changes<K, V> group = new MapStore.Changes<>();
     private final Codec<V> codec;
     private final long lifeNanos;
@@ -40,7 +41,7 @@ public final class MapBatch<K, V> {
     private final List<Change<V>> changes = group.changes;
     private boolean wasExecuted;
 
-    MapBatch(MapStore<K, V> store, Codec<V> codec, long lifeNanos) {
+    MapBatch(Share<MapStore<K, V>> store, Codec<V> codec, long lifeNanos) {
         this.store = store;
         this.codec = codec;
         this.lifeNanos = lifeNanos;
@@ -150,7 +151,7 @@ public final class MapBatch<K, V> {
             group.isLoad = isLoad;
             for (group.from = 0; group.from < keys.size(); group.from = group.to) {
                 group.to = Math.min(keys.size(), group.from + (isLoad ? LOAD_KEYS : MapDriver.BATCH_KEYS));
-                store.run(group);
+                store.get().run(group);
             }
         } catch (LeaseException e) {
             throw changes.stream().anyMatch(Change::hasChanged) ? e.afterPartialEffect() : e;

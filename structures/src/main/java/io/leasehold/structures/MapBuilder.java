@@ -1,6 +1,8 @@
 package io.leasehold.structures;
 
 import com.google.common.base.Preconditions;
+import io.leasehold.structures.internal.map.MapType;
+import io.leasehold.structures.internal.type.HandleSettings;
 import java.time.Duration;
 import java.util.Objects;
 
@@ -16,8 +18,7 @@ public final class MapBuilder<K, V> {
     private MapOptions options = MapOptions.defaults();
     private AccessPath path = AccessPath.AUTOMATIC;
     private long expectedSize;
-    private boolean recreates;
-    private Replication replication = Replication.UNSPECIFIED;
+    private HandleSettings settings = HandleSettings.DEFAULT;
 
     MapBuilder(Leasehold client, String name, Codec<K> keys, Codec<V> values) {
         this.client = client;
@@ -64,7 +65,7 @@ public final class MapBuilder<K, V> {
     /// Has the handle go on with an empty map when this one is destroyed, or is lost with a restarted node. That suits caches. In a
     /// cluster the handle also discards what the other nodes still hold.
     public MapBuilder<K, V> recreateIfLost() {
-        recreates = true;
+        settings = settings.recreating();
         return this;
     }
 
@@ -72,27 +73,27 @@ public final class MapBuilder<K, V> {
     /// `open` throws [IllegalArgumentException] if there are fewer durable nodes, or if the structure exists with another count or without
     /// replicas. A builder that is told no count opens a replicated structure as it is.
     public MapBuilder<K, V> replicas(int count) {
-        replication = replication.withReplicas(count);
+        settings = settings.withReplicas(count);
         return this;
     }
 
     /// As [#replicas], on the nodes with these numbers; the first leads when it can. A structure that exists stays where it is.
     public MapBuilder<K, V> replicasOn(int... nodes) {
-        replication = replication.on(nodes);
+        settings = settings.on(nodes);
         return this;
     }
 
     /// Spreads the keys of a new replicated map over up to 64 groups, so that it can outgrow one node and its writes have several leaders.
     /// A map that exists stays as it is.
     public MapBuilder<K, V> partitions(int count) {
-        replication = replication.withPartitions(count);
+        settings = settings.withPartitions(count);
         return this;
     }
 
     /// Has the handle of a replicated structure read through the log. That is as slow as a write, but stays linearizable if a host is
     /// suspended or its clock runs more than 10 % fast or slow.
     public MapBuilder<K, V> readsThroughLog() {
-        replication = replication.throughLog();
+        settings = settings.throughLog();
         return this;
     }
 
@@ -100,7 +101,7 @@ public final class MapBuilder<K, V> {
     ///
     /// @throws IllegalArgumentException if the map exists with other codecs
     public RemoteHashMap<K, V> open() {
-        return client.own(RemoteHashMap.open(client.session(), name, keys, values, options, path, expectedSize, recreates,
-                replication));
+        return client.own(new RemoteHashMap<>(name,
+                MapType.TYPE.open(client.opener, name, keys, values, options, path, expectedSize, settings)));
     }
 }

@@ -1,7 +1,6 @@
 package io.leasehold.structures;
 
 import com.google.common.base.Preconditions;
-import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.lease.Cluster;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.Session;
@@ -11,6 +10,10 @@ import io.leasehold.structures.internal.replicated.Peers;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
 import io.leasehold.structures.internal.replicated.protocol.Layout;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
+import io.leasehold.structures.internal.retry.Deadline;
+import io.leasehold.structures.internal.retry.Pacing;
+import io.leasehold.structures.internal.retry.Retry;
+import io.leasehold.structures.internal.retry.TimeLimit;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -24,8 +27,7 @@ import java.util.stream.Collectors;
 /// Changing the members needs a majority of them, and the policy's consent to WRITE on the named memory `leasehold/members`.
 public final class Members {
     private static final Duration SUPPORT_TIMEOUT = Duration.ofSeconds(2);
-    private static final long RECONNECT_NANOS = Duration.ofSeconds(2).toNanos();
-    private static final Duration RECONNECT_PAUSE = Duration.ofMillis(100);
+    private static final TimeLimit RECONNECT = TimeLimit.fixed(Duration.ofSeconds(2));
 
     private final ClusterClient client;
 
@@ -84,24 +86,24 @@ public final class Members {
         }
     }
 
-    Members(Session session) {
+    Members(Session session, Pacing pacing) {
         Preconditions.checkArgument(session.isDurable(), "the client's node is not durable, so it has no members; start it with --data");
-        client = ClusterClient.of(session, MapOptions.defaults().timeout());
+        client = ClusterClient.of(session, TimeLimit.DEFAULT, pacing);
     }
 
     /// Asks all members, and lists them by number. This needs no majority: without one, the list is the newest that any member knows.
     ///
     /// @throws NodeUnavailableException if no member responds within 2 s, or the cluster has not formed yet
     public List<Member> list() {
-        Peers peers = client.peers();
-        long startNanos = client.clock().getAsLong();
-        Map<Integer, Optional<Answer.Status>> statuses = askAll();
+        Deadline deadline = RECONNECT.start(client.pacing(), "listing the members");
         // A client that was idle through a restart begins to reconnect only now.
-        while (statuses.values().stream().allMatch(Optional::isEmpty) && client.clock().getAsLong() - startNanos < RECONNECT_NANOS) {
-            Uninterruptibles.sleepUninterruptibly(RECONNECT_PAUSE);
-            statuses = askAll();
-        }
-        return describe(peers, statuses);
+        return describe(client.peers(), new Retry(deadline.what(), TimeLimit.DEFAULT, client.pacing()).run(Retry.AT_MOST_ONCE, () -> {
+            Map<Integer, Optional<Answer.Status>> statuses = askAll();
+            if (statuses.values().stream().allMatch(Optional::isEmpty) && !deadline.isOver()) {
+                throw NodeUnavailableException.of("no member responds", null);
+            }
+            return statuses;
+        }));
     }
 
     private Map<Integer, Optional<Answer.Status>> askAll() {

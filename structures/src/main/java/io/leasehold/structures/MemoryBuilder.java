@@ -2,8 +2,10 @@ package io.leasehold.structures;
 
 import com.google.common.base.Preconditions;
 import io.leasehold.lease.NoSuchNameException;
+import io.leasehold.structures.internal.bytes.MemoryType;
 import io.leasehold.structures.internal.bytes.ReplicatedBytes;
-import io.leasehold.structures.internal.replicated.protocol.Spec;
+import io.leasehold.structures.internal.type.Description;
+import io.leasehold.structures.internal.type.HandleSettings;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -13,8 +15,7 @@ public final class MemoryBuilder {
     private final Leasehold client;
     private final String name;
     private final long lengthBytes;
-    private Duration timeout = MapOptions.defaults().timeout();
-    private Replication replication = Replication.UNSPECIFIED;
+    private HandleSettings settings = HandleSettings.of("MemoryBuilder.timeout");
 
     MemoryBuilder(Leasehold client, String name, long lengthBytes) {
         Preconditions.checkArgument(lengthBytes >= 1, "the length %s is less than 1", lengthBytes);
@@ -25,25 +26,25 @@ public final class MemoryBuilder {
 
     /// Sets how long an operation may take, including its wait for a leader.
     public MemoryBuilder timeout(Duration limit) {
-        timeout = MapOptions.defaults().withTimeout(limit).timeout();
+        settings = settings.withTimeout(limit);
         return this;
     }
 
     /// See [MapBuilder#replicas].
     public MemoryBuilder replicas(int count) {
-        replication = replication.withReplicas(count);
+        settings = settings.withReplicas(count);
         return this;
     }
 
     /// See [MapBuilder#replicasOn].
     public MemoryBuilder replicasOn(int... nodes) {
-        replication = replication.on(nodes);
+        settings = settings.on(nodes);
         return this;
     }
 
     /// See [MapBuilder#readsThroughLog].
     public MemoryBuilder readsThroughLog() {
-        replication = replication.throughLog();
+        settings = settings.throughLog();
         return this;
     }
 
@@ -53,12 +54,11 @@ public final class MemoryBuilder {
     /// @throws NoSuchNameException if there is none, and no replicas were asked for
     /// @throws IllegalArgumentException if it exists with another length or number of replicas, or there are too few durable nodes
     public ReplicatedMemory open() {
-        Replication.Opened opened = replication
-                .open(client.session(), name, () -> new Spec(Spec.Kind.MEMORY, name, List.of(), lengthBytes, 0), timeout, false)
-                .orElseThrow(() -> NoSuchNameException.of("there is no replicated memory '" + name + "'; replicas(…) creates it", null));
-        long found = opened.structure().spec().capacity();
-        Preconditions.checkArgument(found == lengthBytes, "memory '%s' has %s bytes, not %s", name, found, lengthBytes);
-        return client.own(new ReplicatedMemory(name,
-                new ReplicatedBytes(opened.client(), opened.structure(), timeout, replication.isOneSided())));
+        Description wanted = Description.of(MemoryType.TYPE, name).withCapacity(lengthBytes);
+        return client.own(new ReplicatedMemory(name, lengthBytes, client.opener.open(wanted, settings, List.of(), (cluster, found) -> {
+            long bytes = found.spec().capacity();
+            Preconditions.checkArgument(bytes == lengthBytes, "memory '%s' has %s bytes, not %s", name, bytes, lengthBytes);
+            return new ReplicatedBytes(cluster, found, settings);
+        }, null)));
     }
 }

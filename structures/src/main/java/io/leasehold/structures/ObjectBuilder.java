@@ -1,48 +1,53 @@
 package io.leasehold.structures;
 
 import io.leasehold.lease.NoSuchNameException;
+import io.leasehold.structures.internal.handle.Share;
+import io.leasehold.structures.internal.replicated.ObjectStore;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
+import io.leasehold.structures.internal.type.Description;
+import io.leasehold.structures.internal.type.HandleSettings;
 import java.time.Duration;
-import java.util.function.BiFunction;
+import java.util.List;
+import java.util.function.Function;
 
 /// Opens a [ReplicatedObject] or a [RemoteSortedMap] of a [Leasehold] client. Not thread-safe.
 ///
 /// @param <H> the handle
 public final class ObjectBuilder<H> {
     private final Leasehold client;
-    private final Spec spec;
-    private final BiFunction<Replication.Opened, Boolean, H> handle;
-    private Replication replication = Replication.UNSPECIFIED;
-    private Duration timeout = MapOptions.defaults().timeout();
+    private final Description wanted;
+    private final Function<Share<ObjectStore>, H> handle;
+    private HandleSettings settings = HandleSettings.of("ObjectBuilder.timeout");
 
-    /// @param handle is also told whether queries may rely on clocks
-    ObjectBuilder(Leasehold client, Spec spec, BiFunction<Replication.Opened, Boolean, H> handle) {
+    ObjectBuilder(Leasehold client, Description wanted, Function<Share<ObjectStore>, H> handle) {
         this.client = client;
-        this.spec = spec;
+        this.wanted = wanted;
+        // This refuses a name that no replicated structure can have.
+        Spec _ = wanted.spec();
         this.handle = handle;
     }
 
     /// See [MapBuilder#replicas].
     public ObjectBuilder<H> replicas(int count) {
-        replication = replication.withReplicas(count);
+        settings = settings.withReplicas(count);
         return this;
     }
 
     /// See [MapBuilder#replicasOn].
     public ObjectBuilder<H> replicasOn(int... nodes) {
-        replication = replication.on(nodes);
+        settings = settings.on(nodes);
         return this;
     }
 
     /// Has queries rely on no node's clock. The leader then commits an entry before each, which makes it as slow as a change.
     public ObjectBuilder<H> readsThroughLog() {
-        replication = replication.throughLog();
+        settings = settings.throughLog();
         return this;
     }
 
     /// Sets how long an operation may take, including its wait for a leader.
     public ObjectBuilder<H> timeout(Duration limit) {
-        timeout = MapOptions.defaults().withTimeout(limit).timeout();
+        settings = settings.withTimeout(limit);
         return this;
     }
 
@@ -52,8 +57,7 @@ public final class ObjectBuilder<H> {
     /// @throws IllegalArgumentException if it exists with another type, codec or number of replicas; or if it is new, and there are too few
     ///         durable nodes or one lacks the type
     public H open() {
-        return handle.apply(replication.open(client.session(), spec.name(), () -> spec, timeout, false).orElseThrow(
-                () -> NoSuchNameException.of("there is no " + spec.kind().noun() + " '" + spec.name() + "'; replicas(…) creates it", null)),
-                replication.isOneSided());
+        return handle.apply(client.opener.open(wanted, settings, List.of(),
+                (cluster, found) -> new ObjectStore(cluster, found, settings.isOneSided()), null));
     }
 }

@@ -1,5 +1,7 @@
 package io.leasehold.structures;
 
+import io.leasehold.structures.internal.queue.QueueType;
+import io.leasehold.structures.internal.type.HandleSettings;
 import java.time.Duration;
 import java.util.Objects;
 
@@ -15,8 +17,7 @@ public final class QueueBuilder<E> {
     private QueueOptions options = QueueOptions.unbounded();
     private AccessPath path = AccessPath.AUTOMATIC;
     private boolean isStrict;
-    private boolean recreates;
-    private Replication replication = Replication.UNSPECIFIED;
+    private HandleSettings settings = HandleSettings.DEFAULT;
 
     QueueBuilder(Leasehold client, String name, Codec<E> codec) {
         this.client = client;
@@ -56,19 +57,19 @@ public final class QueueBuilder<E> {
     /// Has the handle go on with an empty queue of the same shape when this one is destroyed, or is lost with a restarted node. In a
     /// cluster the handle also discards what the other nodes still hold.
     public QueueBuilder<E> recreateIfLost() {
-        recreates = true;
+        settings = settings.recreating();
         return this;
     }
 
     /// See [MapBuilder#replicas].
     public QueueBuilder<E> replicas(int count) {
-        replication = replication.withReplicas(count);
+        settings = settings.withReplicas(count);
         return this;
     }
 
     /// See [MapBuilder#replicasOn].
     public QueueBuilder<E> replicasOn(int... nodes) {
-        replication = replication.on(nodes);
+        settings = settings.on(nodes);
         return this;
     }
 
@@ -76,7 +77,7 @@ public final class QueueBuilder<E> {
     ///
     /// @throws IllegalArgumentException if the queue exists with another codec, or with other options than those set
     public RemoteQueue<E> open() {
-        return client.own(RemoteQueue.open(client.session(), name, codec, options, path, isStrict, recreates,
-                replication));
+        return client.own(new RemoteQueue<>(name, QueueType.TYPE.open(client.opener, name, codec, options, path, isStrict, settings), codec,
+                options));
     }
 }

@@ -27,6 +27,14 @@ import org.jspecify.annotations.Nullable;
 
 /// Derives the form of a record from the types of its components. Not thread-safe; the forms are.
 final class RecordForms {
+    /// Handles share their store only if their codecs are equal.
+    private static final ClassValue<Codec<?>> CODECS = new ClassValue<>() {
+        @Override
+        protected Codec<?> computeValue(Class<?> type) {
+            Form form = new RecordForms().record(TypeToken.of(type));
+            return form.toCodec(form.digestName(type.getSimpleName()));
+        }
+    };
     /// Records nest no deeper, in a value or in a type.
     static final int DEPTH_MAX = 64;
 
@@ -42,10 +50,10 @@ final class RecordForms {
     private RecordForms() {
     }
 
+    @SuppressWarnings("unchecked") // The codec was derived from that class.
     static <R extends Record> Codec<R> codecOf(Class<R> type) {
         Preconditions.checkArgument(type.isRecord(), "%s is no record", type.getName());
-        Form form = new RecordForms().record(TypeToken.of(type));
-        return form.toCodec(form.digestName(type.getSimpleName()));
+        return (Codec<R>) CODECS.get(type);
     }
 
     private Form of(TypeToken<?> type, String place) {

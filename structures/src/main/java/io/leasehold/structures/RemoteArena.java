@@ -1,16 +1,13 @@
 package io.leasehold.structures;
 
 import com.google.common.base.Preconditions;
-import com.google.common.io.Closer;
 import com.google.common.math.LongMath;
 import io.leasehold.lease.Session;
+import io.leasehold.structures.internal.arena.ArenaType;
 import io.leasehold.structures.internal.arena.FaultHandler;
 import io.leasehold.structures.internal.arena.NamedStore;
 import io.leasehold.structures.internal.arena.PagedMemory;
 import io.leasehold.structures.internal.arena.Pages;
-import java.io.Closeable;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.lang.foreign.MemorySegment;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -47,7 +44,7 @@ public final class RemoteArena implements AutoCloseable {
 
     /// Begins to open an arena on the nodes of `session`. The caller closes the arena before the session.
     public static ArenaBuilder builder(Session session) {
-        return new ArenaBuilder(session, _ -> { });
+        return Leasehold.on(session).arena();
     }
 
     /// Frees the named arena, even if it has lost a part.
@@ -56,7 +53,7 @@ public final class RemoteArena implements AutoCloseable {
     /// @throws io.leasehold.lease.LeaseConflictException if it stays open until the default timeout
     /// @throws IllegalArgumentException if the name belongs to other memory
     public static void destroy(Session session, String name) {
-        builder(session).named(name).destroy();
+        ArenaType.TYPE.destroy(Leasehold.on(session).opener, name);
     }
 
     /// Allocates a block with unspecified contents, and returns its address, which is a multiple of 16. A size of 0 gets a block too.
@@ -193,7 +190,11 @@ public final class RemoteArena implements AutoCloseable {
     /// give it a length by `MemorySegment.reinterpret`. A system call fails with `EFAULT` on a page that is absent or clean.
     ///
     /// @throws IllegalStateException if the arena was opened without [ArenaBuilder#nativePointers]
+    /// @throws IllegalStateException on a virtual thread, which must not pass a pointer to native code either
     public long pointer(long address) {
+        // Serving a fault may need any virtual thread: one that has the arena's lock, or one that mends the session.
+        Preconditions.checkState(!Thread.currentThread().isVirtual(),
+                "a page fault would block the carrier of this virtual thread, and could deadlock: use pointers on platform threads");
         requirePointers();
         Preconditions.checkArgument(address >= 0 && address < Pages.SPACE_BYTES, "%s is no address of an arena", address);
         return address == 0 ? 0 : base + address;
@@ -234,15 +235,6 @@ public final class RemoteArena implements AutoCloseable {
 
     boolean isClosed() {
         return memory.isClosed();
-    }
-
-    /// Closes all of them, even if the flush of one throws.
-    static void closeAll(Iterable<RemoteArena> arenas) {
-        try (Closer closer = Closer.create()) {
-            arenas.forEach(arena -> closer.<Closeable>register(arena::close));
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
     }
 
     /// Flushes a named arena, or frees a temporary one. If the flush throws, the arena is closed all the same. Native code must have

@@ -1,13 +1,8 @@
 package io.leasehold.structures;
 
 import io.leasehold.lease.Session;
-import io.leasehold.structures.internal.bytes.ReplicatedBytes;
-import io.leasehold.structures.internal.counter.CounterEngine;
 import io.leasehold.structures.internal.counter.CounterStore;
-import io.leasehold.structures.internal.memory.RetryBudget;
-import io.leasehold.structures.internal.replicated.protocol.Spec;
-import java.time.Duration;
-import java.util.List;
+import io.leasehold.structures.internal.handle.Share;
 import java.util.Objects;
 import java.util.function.LongUnaryOperator;
 
@@ -18,9 +13,9 @@ import java.util.function.LongUnaryOperator;
 /// not at all. Counters share their names with maps and queues.
 public final class RemoteAtomicLong implements AutoCloseable {
     private final String name;
-    private final CounterStore store;
+    private final Share<CounterStore> store;
 
-    private RemoteAtomicLong(String name, CounterStore store) {
+    RemoteAtomicLong(String name, Share<CounterStore> store) {
         this.name = name;
         this.store = store;
     }
@@ -29,20 +24,7 @@ public final class RemoteAtomicLong implements AutoCloseable {
     ///
     /// @throws IllegalArgumentException if `name` is a map or a queue
     public static RemoteAtomicLong open(Session session, String name) {
-        return open(session, name, MapOptions.defaults().timeout(), false, Replication.UNSPECIFIED);
-    }
-
-    static RemoteAtomicLong open(Session session, String name, Duration timeout, boolean recreates, Replication replication) {
-        Replication.Opened replicated = replication
-                .open(session, name, () -> new Spec(Spec.Kind.COUNTER, name, List.of(), Long.BYTES, 0), timeout, recreates).orElse(null);
-        if (replicated != null) {
-            return new RemoteAtomicLong(name, new CounterStore.Replicated(
-                    new ReplicatedBytes(replicated.client(), replicated.structure(), timeout, replication.isOneSided()),
-                    () -> new RetryBudget(replicated.client().clock(), "an update of counter '" + name + "'", timeout)));
-        }
-        return new RemoteAtomicLong(name, new CounterStore.Direct(StructureKind.COUNTER.open(
-                new StructureKind.Opening(session, name, Protection.STRUCTURE, timeout, recreates),
-                _ -> CounterEngine.ROOT_BYTES, memory -> CounterEngine.open(memory, name, timeout))));
+        return Leasehold.on(session).counter(name).open();
     }
 
     /// Destroys the counter `name`. Its open handles then throw [io.leasehold.lease.NoSuchNameException].
@@ -50,7 +32,7 @@ public final class RemoteAtomicLong implements AutoCloseable {
     /// @throws io.leasehold.lease.NoSuchNameException if there is none
     /// @throws IllegalArgumentException if `name` is a map or a queue, which stays
     public static void destroy(Session session, String name) {
-        StructureKind.COUNTER.destroy(session, name);
+        Leasehold.on(session).destroyCounter(name);
     }
 
     /// The name under which the counter was opened.
@@ -60,7 +42,7 @@ public final class RemoteAtomicLong implements AutoCloseable {
 
     /// Returns the value.
     public long get() {
-        return store.get();
+        return store.get().get();
     }
 
     /// Sets the value.
@@ -75,12 +57,12 @@ public final class RemoteAtomicLong implements AutoCloseable {
 
     /// Sets the value to `desired` if it is `expected`, and returns whether it was.
     public boolean compareAndSet(long expected, long desired) {
-        return store.compareAndExchange(expected, desired) == expected;
+        return store.get().compareAndExchange(expected, desired) == expected;
     }
 
     /// Adds `delta`, and returns the old value.
     public long getAndAdd(long delta) {
-        return store.getAndAdd(delta);
+        return store.get().getAndAdd(delta);
     }
 
     /// Adds `delta`, and returns the new value.
@@ -111,7 +93,7 @@ public final class RemoteAtomicLong implements AutoCloseable {
     /// Applies `function`, and returns the old value. The function runs again if another caller changes the value meanwhile.
     public long getAndUpdate(LongUnaryOperator function) {
         Objects.requireNonNull(function, "function");
-        return store.getAndUpdate(function);
+        return store.get().getAndUpdate(function);
     }
 
     /// As [#getAndUpdate], but it returns the new value.

@@ -5,6 +5,7 @@ import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.Session;
 import io.leasehold.structures.internal.async.AsyncWorkers;
 import io.leasehold.structures.internal.handle.Handle;
+import io.leasehold.structures.internal.handle.Share;
 import io.leasehold.structures.internal.map.Change;
 import io.leasehold.structures.internal.map.DirectMap;
 import io.leasehold.structures.internal.map.HotKeys;
@@ -13,13 +14,10 @@ import io.leasehold.structures.internal.map.MapEngine;
 import io.leasehold.structures.internal.map.MapScan;
 import io.leasehold.structures.internal.map.MapStore;
 import io.leasehold.structures.internal.map.Remapping;
-import io.leasehold.structures.internal.map.ReplicatedMap;
 import io.leasehold.structures.internal.map.layout.MapRoot;
-import io.leasehold.structures.internal.map.state.MapCodecs;
 import io.leasehold.structures.internal.map.state.MapContext;
 import io.leasehold.structures.internal.memory.BulkChange;
 import io.leasehold.structures.internal.memory.Memory;
-import io.leasehold.structures.internal.replicated.protocol.Spec;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
@@ -101,7 +99,7 @@ import org.jspecify.annotations.Nullable;
 /// @param <V> the values
 public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, AutoCloseable {
     private final String name;
-    private final MapStore<K, V> store;
+    private final Share<MapStore<K, V>> store;
     private final Codec<V> values;
     private final long lifeNanos;
     private final StoredEntries<K, V> stored;
@@ -112,12 +110,12 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, AutoClose
     private final Collection<V> valuesView;
     private final Set<Map.Entry<K, V>> entrySet;
 
-    private RemoteHashMap(String name, MapStore<K, V> store) {
+    RemoteHashMap(String name, Share<MapStore<K, V>> store) {
         this.name = name;
         this.store = store;
-        values = store.codecs().values();
-        lifeNanos = store.options().timeToLive().toNanos();
-        workers = new AsyncWorkers("map-" + name, store.clock());
+        values = store.get().codecs().values();
+        lifeNanos = store.get().options().timeToLive().toNanos();
+        workers = new AsyncWorkers("map '" + name + "'", MapRoot.limitOf(store.get().options()), store.get().pacing());
         stored = new StoredEntries<>(store, lifeNanos);
         hotKeys = new HotKeys<>(store);
         keySet = new KeySetView<>(this, stored);
@@ -138,22 +136,7 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, AutoClose
     /// @throws IllegalArgumentException if the map exists with other codecs
     public static <K, V> RemoteHashMap<K, V> open(Session session, String name, Codec<K> keys, Codec<V> values,
             MapOptions options) {
-        return open(session, name, keys, values, options, AccessPath.AUTOMATIC, 0, false, Replication.UNSPECIFIED);
-    }
-
-    /// @param recreates whether the handle opens the name again when the map is gone
-    static <K, V> RemoteHashMap<K, V> open(Session session, String name, Codec<K> keys, Codec<V> values, MapOptions options,
-            AccessPath path, long expectedSize, boolean recreates, Replication replication) {
-        Replication.Opened replicated = replication.open(session, name,
-                () -> new Spec(Spec.Kind.MAP, name, List.of(keys.name(), values.name()), 0, 0), options.timeout(), recreates).orElse(null);
-        if (replicated != null) {
-            return new RemoteHashMap<>(name, new ReplicatedMap<>(replicated.client(), replicated.structure(), MapCodecs.of(keys, values),
-                    options, path, replication.isOneSided()));
-        }
-        return new RemoteHashMap<>(name, new DirectMap<>(StructureKind.MAP.open(
-                new StructureKind.Opening(session, name, options.protection(), options.timeout(), recreates),
-                mayGrow -> MapRoot.bytes(mayGrow ? Math.min(options.maxDepth(), MapRoot.ROOT_DEPTH_MAX) : options.maxDepth()),
-                memory -> MapEngine.of(MapContext.open(name, memory, options, keys, values, expectedSize), path))));
+        return Leasehold.on(session).map(name, keys, values).options(options).open();
     }
 
     /// Destroys the map `name` with all that is in it. Its open handles and their iterators throw [NoSuchNameException] as soon as they
@@ -162,13 +145,13 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, AutoClose
     /// @throws NoSuchNameException if there is none
     /// @throws IllegalArgumentException if `name` is a queue, which stays
     public static void destroy(Session session, String name) {
-        StructureKind.MAP.destroy(session, name);
+        Leasehold.on(session).destroyMap(name);
     }
 
     /// Opens the map in `memory`, which it will close.
     static <K, V> RemoteHashMap<K, V> on(Memory memory, String name, Codec<K> keys, Codec<V> values, MapOptions options) {
-        return new RemoteHashMap<>(name,
-                new DirectMap<>(Handle.on(name, memory, MapEngine.of(MapContext.open(name, memory, options, keys, values)))));
+        return new RemoteHashMap<>(name, Share.sole(name,
+                new DirectMap<>(Handle.on(name, memory, MapEngine.of(MapContext.open(name, memory, options, keys, values))))));
     }
 
     /// The name under which the map was opened.
@@ -183,15 +166,15 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, AutoClose
 
     @Override
     public @Nullable V get(Object key) {
-        return store.get(key(key));
+        return store.get().get(key(key));
     }
 
     private Change<V> run(String operation, K key, Change<V> change) {
-        return store.run(operation, key, change);
+        return store.get().run(operation, key, change);
     }
 
     private Remapping<V> run(String operation, K key, Remapping<V> remapping) {
-        return store.run(operation, key, remapping);
+        return store.get().run(operation, key, remapping);
     }
 
     @Override
@@ -312,7 +295,7 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, AutoClose
                 List<Remapping<V>> remappings = some.stream().map(key -> new Remapping<V>(values, value -> function.apply(key, value),
                         () -> function.apply(key, null), lifeNanos).keepingFailure()).toList();
                 try {
-                    store.runAll("computeAll", some, remappings);
+                    store.get().runAll("computeAll", some, remappings);
                 } finally {
                     remappings.forEach(remapping -> bulk.note(remapping.isDone()));
                 }
@@ -393,7 +376,7 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, AutoClose
 
     /// The number of entries: one round trip. Entries that have expired count until somebody has removed or replaced them.
     public long mappingCount() {
-        return store.count();
+        return store.get().count();
     }
 
     @Override
@@ -425,7 +408,7 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, AutoClose
 
     /// The entries with their times to live. The stream is lazy, and weakly consistent like the iterators.
     public Stream<Scanned<K, V>> scan() {
-        Supplier<List<MapScan.Found<K, V>>> groups = store.scan();
+        Supplier<List<MapScan.Found<K, V>>> groups = store.get().scan();
         return Stream.iterate(groups.get(), group -> !group.isEmpty(), _ -> groups.get()).flatMap(List::stream).map(found -> new Scanned<>(
                 found.key().value(), found.value().value(), Duration.ofMillis(Math.ceilDiv(found.lifeNanos(), 1_000_000))));
     }

@@ -1,20 +1,22 @@
 package io.leasehold.structures;
 
 import com.google.common.base.Preconditions;
-import io.leasehold.lease.LeaseException;
+import io.leasehold.lease.LeaseConflictException;
 import io.leasehold.lease.LeaseExpiredException;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.Session;
-import io.leasehold.structures.internal.handle.Outage;
+import io.leasehold.lease.internal.names.ReservedNames;
+import io.leasehold.structures.internal.lock.LockType;
 import io.leasehold.structures.internal.lock.Tenure;
 import io.leasehold.structures.internal.lock.WaitLimit;
-import io.leasehold.structures.internal.memory.Durations;
-import io.leasehold.structures.internal.memory.leased.SystemSources;
+import io.leasehold.structures.internal.retry.Durations;
+import io.leasehold.structures.internal.retry.Retry;
+import io.leasehold.structures.internal.retry.TimeLimit;
+import io.leasehold.structures.internal.type.Opener;
 import java.lang.ref.Reference;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -46,12 +48,7 @@ import org.jspecify.annotations.Nullable;
 /// [NodeUnavailableException]. Two handles of one name exclude each other, even in one thread; [Leasehold#lock] returns the same one each
 /// time.
 public final class RemoteLock implements Lock {
-    /// The lock `NAME` is the named memory `lock/NAME`, also for a node's policy.
-    static final String PREFIX = "lock/";
-    static final long BYTES = Tenure.BYTES;
-    private static final Duration OUTAGE = MapOptions.defaults().timeout();
-
-    private final Session session;
+    private final Opener opener;
     private final String name;
     private final LongSupplier clock;
     private final InstantSource wallClock;
@@ -60,24 +57,22 @@ public final class RemoteLock implements Lock {
     private volatile @Nullable Tenure tenure;
     private volatile boolean isClosed;
 
-    RemoteLock(Session session, String name, LongSupplier clock, InstantSource wallClock) {
-        this.session = session;
+    RemoteLock(Opener opener, String name, InstantSource wallClock) {
+        Preconditions.checkArgument(!name.isEmpty(), "the name of a lock is empty");
+        this.opener = opener;
         this.name = name;
-        this.clock = clock;
+        clock = opener.pacing().clock();
         this.wallClock = wallClock;
     }
 
     /// Returns a handle of the lock `name`, without asking the node. The first holder creates the lock.
     public static RemoteLock open(Session session, String name) {
-        Preconditions.checkArgument(!name.isEmpty(), "the name of a lock is empty");
-        return new RemoteLock(Objects.requireNonNull(session, "session"), name, SystemSources.NANOS, InstantSource.system());
+        return Leasehold.on(session).lock(name);
     }
 
-    /// Frees the few bytes of a lock. A holder loses it, and the next one creates it anew.
-    ///
-    /// @throws io.leasehold.lease.NoSuchNameException if there is none
+    /// Takes a lock from its holder, if it has one, and frees it. A node after 0.2.0 frees unused locks by itself.
     public static void destroy(Session session, String name) {
-        session.successor(OUTAGE).freeNamed(PREFIX + name);
+        LockType.TYPE.destroy(Leasehold.on(session).opener, name);
     }
 
     /// The name under which the lock was opened.
@@ -151,20 +146,15 @@ public final class RemoteLock implements Lock {
 
     /// Asks until the node has answered once.
     private Optional<Tenure> attempt(Duration timeout, BooleanSupplier isCancelled) {
-        Outage outage = new Outage(name, OUTAGE);
-        while (!isCancelled.getAsBoolean()) {
+        Session session = opener.session();
+        // Whatever was granted in doubt ends by itself, so the lock is not acquired.
+        Retry.Policy policy = (failure, deadline) -> failure instanceof OutcomeUnknownException
+                || failure instanceof LeaseConflictException || Retry.AT_MOST_ONCE.retries(failure, deadline);
+        return new Retry("acquiring " + this, TimeLimit.DEFAULT, opener.pacing()).run(policy, () -> {
             Preconditions.checkState(!isClosed, "the client of lock '%s' is closed", name);
-            try {
-                Session now = session.successor(Duration.ZERO);
-                return WaitLimit.of(session).attempt(timeout, wait -> Tenure.begin(now, PREFIX + name, wait, wallClock));
-            } catch (OutcomeUnknownException e) {
-                // Whatever was granted ends by itself, so the lock is not acquired.
-                outage.sitOut(NodeUnavailableException.of("no answer came: " + e.getMessage(), e), true, true);
-            } catch (LeaseException e) {
-                outage.sitOut(e, true, true);
-            }
-        }
-        return Optional.empty();
+            return isCancelled.getAsBoolean() ? Optional.empty() : WaitLimit.of(session).attempt(timeout,
+                    wait -> Tenure.begin(session.successor(Duration.ZERO), ReservedNames.LOCK_PREFIX + name, wait, wallClock));
+        });
     }
 
     @SuppressWarnings("ReachabilityFenceUsage") // The waiting action is what keeps the handle reachable.

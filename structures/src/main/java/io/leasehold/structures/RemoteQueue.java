@@ -6,21 +6,22 @@ import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.Session;
 import io.leasehold.structures.internal.async.AsyncWorkers;
-import io.leasehold.structures.internal.handle.Calls;
 import io.leasehold.structures.internal.handle.Handle;
+import io.leasehold.structures.internal.handle.Share;
 import io.leasehold.structures.internal.memory.BulkChange;
-import io.leasehold.structures.internal.memory.Durations;
 import io.leasehold.structures.internal.memory.Memory;
-import io.leasehold.structures.internal.memory.RetryBudget;
 import io.leasehold.structures.internal.queue.Blocking;
 import io.leasehold.structures.internal.queue.DirectQueue;
 import io.leasehold.structures.internal.queue.QueueEngine;
 import io.leasehold.structures.internal.queue.QueueHead;
 import io.leasehold.structures.internal.queue.QueueSearch;
 import io.leasehold.structures.internal.queue.QueueStore;
-import io.leasehold.structures.internal.queue.ReplicatedQueue;
 import io.leasehold.structures.internal.queue.Taken;
+import io.leasehold.structures.internal.queue.layout.QueueRoot;
 import io.leasehold.structures.internal.queue.layout.QueueShape;
+import io.leasehold.structures.internal.retry.Durations;
+import io.leasehold.structures.internal.retry.RetryBudget;
+import io.leasehold.structures.internal.retry.TimeLimit;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -36,7 +37,6 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -82,7 +82,9 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
     private static final Logger LOG = System.getLogger(RemoteQueue.class.getName());
 
     private final String name;
+    private final Share<QueueStore<E>> share;
     private final QueueStore<E> store;
+    private final TimeLimit limit;
     private final Blocking consumers;
     private final Blocking producers;
     private final QueueSearch<E> search;
@@ -92,21 +94,23 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
     private final AsyncWorkers workers;
     private volatile boolean isClosed;
 
-    private RemoteQueue(String name, QueueStore<E> store, Codec<E> codec) {
+    RemoteQueue(String name, Share<QueueStore<E>> share, Codec<E> codec, QueueOptions options) {
         this.name = name;
-        this.store = store;
+        this.share = share;
+        store = share.get();
+        limit = QueueRoot.limitOf(options);
         shape = store.shape();
         consumers = store.consumers();
         producers = store.producers();
         search = new QueueSearch<>(store, returned, codec);
-        workers = new AsyncWorkers("queue-" + name, store.clock());
+        workers = new AsyncWorkers("queue '" + name + "'", limit, store.pacing());
     }
 
     /// Opens the queue `name` as it is, or creates it with [QueueOptions#unbounded()] if there is none.
     ///
     /// @throws IllegalArgumentException if it was created with another codec, or the name is that of another structure
     public static <E> RemoteQueue<E> open(Session session, String name, Codec<E> codec) {
-        return open(session, name, codec, QueueOptions.unbounded(), AccessPath.AUTOMATIC, false, false, Replication.UNSPECIFIED);
+        return Leasehold.on(session).queue(name, codec).open();
     }
 
     /// Opens the queue `name`, or creates it if there is none.
@@ -114,32 +118,7 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
     /// @throws IllegalArgumentException if it was created with another codec or other options, or the name is that of another
     ///     structure
     public static <E> RemoteQueue<E> open(Session session, String name, Codec<E> codec, QueueOptions options) {
-        return open(session, name, codec, options, AccessPath.AUTOMATIC, true, false, Replication.UNSPECIFIED);
-    }
-
-    /// @param isStrict whether a queue that exists must have been created with `options`
-    /// @param recreates whether the handle opens the name again when the queue is gone
-    static <E> RemoteQueue<E> open(Session session, String name, Codec<E> codec, QueueOptions options, AccessPath path, boolean isStrict,
-            boolean recreates, Replication replication) {
-        Replication.Opened replicated = replication
-                .open(session, name, () -> ReplicatedQueue.specOf(name, options, codec), options.timeout(), recreates).orElse(null);
-        if (replicated != null) {
-            return new RemoteQueue<>(name, new ReplicatedQueue<>(replicated.client(), replicated.structure(), codec, options, isStrict),
-                    codec);
-        }
-        // A queue that takes the place of this one must have its shape.
-        AtomicReference<@Nullable QueueOptions> found = new AtomicReference<>();
-        StructureKind.Opening opening = new StructureKind.Opening(session, name, options.protection(), options.timeout(), recreates);
-        Calls<QueueEngine<E>> calls = StructureKind.QUEUE.open(opening, _ -> QueueShape.ROOT_BYTES, memory -> {
-            QueueOptions before = found.get();
-            QueueEngine<E> engine = QueueEngine.open(memory, name, codec, before != null ? before : options, path,
-                    isStrict || before != null);
-            QueueShape stored = engine.shape();
-            found.set(new QueueOptions(options.protection(), stored.capacity(), stored.slots(), stored.delivery(),
-                    Duration.ofNanos(stored.visibilityNanos()), options.timeout()));
-            return engine;
-        });
-        return new RemoteQueue<>(name, new DirectQueue<>(calls, options.timeout()), codec);
+        return Leasehold.on(session).queue(name, codec).options(options).open();
     }
 
     /// Destroys the queue `name` with all that is in it. Its open handles, their iterators and their deliveries throw
@@ -149,7 +128,7 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
     /// @throws io.leasehold.lease.NoSuchNameException if there is none
     /// @throws IllegalArgumentException if `name` is a map, which stays
     public static void destroy(Session session, String name) {
-        StructureKind.QUEUE.destroy(session, name);
+        Leasehold.on(session).destroyQueue(name);
     }
 
     /// A queue on `memory`, which it closes.
@@ -158,7 +137,8 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
     static <E> RemoteQueue<E> on(Memory memory, String name, Codec<E> codec, QueueOptions options, boolean isStrict) {
         try {
             QueueEngine<E> engine = QueueEngine.open(memory, name, codec, options, AccessPath.ONE_SIDED, isStrict);
-            return new RemoteQueue<>(name, new DirectQueue<>(Handle.on(name, memory, engine), options.timeout()), codec);
+            return new RemoteQueue<>(name, Share.sole(name, new DirectQueue<>(Handle.on(name, memory, engine), options.timeout())), codec,
+                    options);
         } catch (RuntimeException e) {
             memory.close();
             throw e;
@@ -247,7 +227,7 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
 
     /// What is only received comes back if this process dies before the caller has it.
     private @Nullable E receiveAndAcknowledge(boolean waits) {
-        RetryBudget budget = store.budget("taking an element");
+        RetryBudget budget = limit.budget(store.pacing(), "taking an element");
         Delivery<E> delivery = receive(waits);
         while (delivery != null && !delivery.acknowledge()) {
             budget.lostRace();
@@ -474,7 +454,7 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
     }
 
     private long count() {
-        return store.count();
+        return share.get().count();
     }
 
     @Override
@@ -541,7 +521,7 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
             isClosed = true;
             consumers.close();
             producers.close();
-            store.close();
+            share.close();
         }
     }
 

@@ -4,6 +4,7 @@ import com.google.common.base.Preconditions;
 import com.google.common.primitives.Ints;
 import io.leasehold.structures.internal.memory.BulkChange;
 import io.leasehold.structures.internal.replicated.protocol.Edit;
+import io.leasehold.structures.internal.retry.RetryBudget;
 import io.leasehold.structures.internal.sorted.KeyRange;
 import io.leasehold.structures.internal.sorted.SortedOperation;
 import io.leasehold.structures.internal.sorted.SortedResult;
@@ -134,10 +135,12 @@ public final class RemoteSortedMap<K, V> extends AbstractMap<K, V> implements Co
 
     /// It compares in this process, since equal values may have different encodings.
     private boolean setIfEqual(byte[] key, Object expected, byte @Nullable [] value) {
+        RetryBudget budget = store.object().budget();
         for (byte[] found = store.get(key); Objects.deepEquals(expected, valueOf(found)); found = store.get(key)) {
             if (store.compareAndSet(key, found, value)) {
                 return true;
             }
+            budget.lostRace();
         }
         return false;
     }
@@ -146,7 +149,7 @@ public final class RemoteSortedMap<K, V> extends AbstractMap<K, V> implements Co
     public @Nullable V compute(K key, BiFunction<? super K, ? super @Nullable V, ? extends @Nullable V> function) {
         Objects.requireNonNull(function, "function");
         byte[] bytes = ownKeyBytes(key);
-        while (true) {
+        for (RetryBudget budget = store.object().budget();; budget.lostRace()) {
             // The write names the bytes that were read, so the function may change its argument.
             byte[] found = store.get(bytes);
             V next = function.apply(key, valueOf(found));

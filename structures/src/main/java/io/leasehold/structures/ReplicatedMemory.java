@@ -1,6 +1,7 @@
 package io.leasehold.structures;
 
 import io.leasehold.structures.internal.bytes.ReplicatedBytes;
+import io.leasehold.structures.internal.handle.Share;
 import java.lang.foreign.MemorySegment;
 
 /// Named memory that is replicated and durable. It is zero at first, and takes memory at the nodes as it is written. Thread-safe.
@@ -13,9 +14,11 @@ import java.lang.foreign.MemorySegment;
 /// [RemoteHashMap] do.
 public final class ReplicatedMemory implements AutoCloseable {
     private final String name;
-    private final ReplicatedBytes bytes;
+    private final long lengthBytes;
+    private final Share<ReplicatedBytes> bytes;
 
-    ReplicatedMemory(String name, ReplicatedBytes bytes) {
+    ReplicatedMemory(String name, long lengthBytes, Share<ReplicatedBytes> bytes) {
+        this.lengthBytes = lengthBytes;
         this.name = name;
         this.bytes = bytes;
     }
@@ -27,27 +30,27 @@ public final class ReplicatedMemory implements AutoCloseable {
 
     /// The length in bytes.
     public long lengthBytes() {
-        return bytes.lengthBytes();
+        return lengthBytes;
     }
 
     /// Fills `into` with the bytes from `offset` on.
     public void read(long offset, MemorySegment into) {
-        into.copyFrom(MemorySegment.ofArray(bytes.read(offset, into.byteSize())));
+        into.copyFrom(MemorySegment.ofArray(bytes.get().read(offset, into.byteSize())));
     }
 
     /// Writes all of `from` at `offset`.
     public void write(long offset, MemorySegment from) {
-        bytes.write(offset, from);
+        bytes.get().write(offset, from);
     }
 
     /// Adds to the aligned word at `offset`, and returns what it was.
     public long fetchAndAdd(long offset, long addend) {
-        return bytes.fetchAndAdd(offset, addend);
+        return bytes.get().fetchAndAdd(offset, addend);
     }
 
     /// Sets the aligned word at `offset` if it is `expected`, and returns what it was.
     public long compareAndSwap(long offset, long expected, long desired) {
-        return bytes.compareAndSwap(offset, expected, desired);
+        return bytes.get().compareAndSwap(offset, expected, desired);
     }
 
     /// Closes this handle; the memory stays.

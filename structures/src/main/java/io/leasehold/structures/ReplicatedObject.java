@@ -1,12 +1,9 @@
 package io.leasehold.structures;
 
-import io.leasehold.structures.internal.replicated.ClusterClient;
-import io.leasehold.structures.internal.replicated.Deadline;
-import io.leasehold.structures.internal.replicated.protocol.Answer;
-import io.leasehold.structures.internal.replicated.protocol.Operation;
-import io.leasehold.structures.internal.replicated.protocol.Place;
-import io.leasehold.structures.internal.replicated.protocol.Request;
+import io.leasehold.structures.internal.handle.Share;
+import io.leasehold.structures.internal.replicated.ObjectStore;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
+import io.leasehold.structures.internal.retry.RetryBudget;
 import io.leasehold.structures.internal.value.ArrayCodec;
 import java.lang.foreign.MemorySegment;
 import java.util.Objects;
@@ -16,23 +13,19 @@ import java.util.Objects;
 /// @param <O> the operations, including queries
 /// @param <R> their results
 public final class ReplicatedObject<O, R> implements AutoCloseable {
-    private final ClusterClient client;
+    private final Share<ObjectStore> store;
     private final Spec spec;
-    private final Place place;
     private final ObjectType<?, O, R> type;
     private final Codec<O> operations;
     private final Codec<R> results;
-    private final boolean trustsClocks;
     private final String what;
 
-    ReplicatedObject(Replication.Opened opened, ObjectType<?, O, R> type, boolean trustsClocks) {
-        client = opened.client();
-        spec = opened.structure().spec();
-        place = opened.structure().places().getFirst();
+    ReplicatedObject(Share<ObjectStore> store, ObjectType<?, O, R> type) {
+        this.store = store;
+        spec = store.get().structure().spec();
         this.type = type;
         operations = type.operations();
         results = type.results();
-        this.trustsClocks = trustsClocks;
         what = "an operation on " + spec.kind().noun() + " '" + spec.name() + "'";
     }
 
@@ -52,21 +45,18 @@ public final class ReplicatedObject<O, R> implements AutoCloseable {
     /// @throws io.leasehold.lease.NoSuchNameException if the object was destroyed
     public R apply(O operation) {
         byte[] bytes = ArrayCodec.encode(operations, Objects.requireNonNull(operation, "operation"));
-        Deadline deadline = client.begin(what);
-        Answer.Data result = type.isQuery(operation) ? query(bytes, deadline)
-                : client.run(place, new Operation.Invoke(bytes), Answer.Data.class, deadline);
-        return results.decode(MemorySegment.ofArray(result.bytes()));
+        return results.decode(MemorySegment.ofArray(store.get().apply(what, bytes, type.isQuery(operation))));
     }
 
-    private Answer.Data query(byte[] bytes, Deadline deadline) {
-        Answer answer = client.ask(place.group(), new Request.Query(place.slot(), trustsClocks, bytes), deadline).response().answer();
-        return ClusterClient.expect(answer, Answer.Data.class, deadline);
+    /// Starts the timeout of an update that takes several operations.
+    RetryBudget budget() {
+        return new RetryBudget(store.get().client().begin(what));
     }
 
     /// Closes this handle; the object stays.
     @Override
     public void close() {
-        client.close();
+        store.close();
     }
 
     @Override

@@ -57,12 +57,7 @@ final class StandardCodecs {
         }
     }
 
-    record Bytes() implements Codec<byte[]> {
-        @Override
-        public String name() {
-            return "bytes";
-        }
-
+    record Bytes(String name) implements Codec<byte[]> {
         @Override
         public int encodedBytes(byte[] value) {
             return value.length;

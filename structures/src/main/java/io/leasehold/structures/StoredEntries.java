@@ -1,5 +1,6 @@
 package io.leasehold.structures;
 
+import io.leasehold.structures.internal.handle.Share;
 import io.leasehold.structures.internal.map.Change;
 import io.leasehold.structures.internal.map.MapScan;
 import io.leasehold.structures.internal.map.MapStore;
@@ -27,14 +28,14 @@ import java.util.function.Supplier;
 /// They address an entry by the key bytes that a scan read, and detect concurrent writes by the value bytes that it read.
 final class StoredEntries<K, V> implements Iterable<MapEntry<K, V>> {
     private final MapCodecs<K, V> codecs;
-    private final MapStore<K, V> store;
+    private final Share<MapStore<K, V>> store;
     private final Codec<V> codec;
     private final Equality<K> keys;
     private final Equality<V> values;
     private final long lifeNanos;
 
-    StoredEntries(MapStore<K, V> store, long lifeNanos) {
-        codecs = store.codecs();
+    StoredEntries(Share<MapStore<K, V>> store, long lifeNanos) {
+        codecs = store.get().codecs();
         this.store = store;
         this.lifeNanos = lifeNanos;
         codec = codecs.values();
@@ -52,11 +53,11 @@ final class StoredEntries<K, V> implements Iterable<MapEntry<K, V>> {
 
     @Override
     public Iterator<MapEntry<K, V>> iterator() {
-        return new MapIterator<>(this, store.scan());
+        return new MapIterator<>(this, store.get().scan());
     }
 
     private Change<V> run(String name, Stored<K> key, Change<V> change) {
-        return store.run(name, key.value(), change.at(key));
+        return store.get().run(name, key.value(), change.at(key));
     }
 
     /// Writes `value` and returns it as it is stored.
@@ -154,14 +155,14 @@ final class StoredEntries<K, V> implements Iterable<MapEntry<K, V>> {
             if (!run("replaceAll", key, change).hasChanged()) {
                 // Another writer came first. The driver retries from the current value until the timeout.
                 Remapping<V> remapping = new Remapping<V>(codec, value -> replacement.apply(value), null, lifeNanos).at(key);
-                store.run("replaceAll", key.value(), remapping);
+                store.get().run("replaceAll", key.value(), remapping);
             }
             bulk.note(true);
         }));
     }
 
     void clear() {
-        Supplier<List<MapScan.Found<K, V>>> scan = store.scan();
+        Supplier<List<MapScan.Found<K, V>>> scan = store.get().scan();
         MapBatch<K, V> batch = new MapBatch<>(store, codec, lifeNanos);
         BulkChange.run(bulk -> {
             for (List<MapScan.Found<K, V>> group = scan.get(); !group.isEmpty(); group = scan.get()) {

@@ -1,17 +1,17 @@
 package io.leasehold.structures;
 
+import io.leasehold.structures.internal.arena.ArenaType;
+import io.leasehold.structures.internal.inventory.Inventory;
+import io.leasehold.structures.internal.type.Description;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
+import java.util.stream.Stream;
 
 /// What a name of a node or a cluster stands for, and how to open it. Immutable.
 public final class StructureInfo {
-    private final String name;
-    private final Kind kind;
-    private final Shape shape;
-    private final int replicas;
-    private final int partitions;
-    private final long bytes;
+    private final Inventory.Found found;
+    final Description description;
 
     /// What can have a name.
     public enum Kind {
@@ -40,62 +40,65 @@ public final class StructureInfo {
         }
     }
 
-    record Shape(List<String> codecs, long capacity, Duration visibility) {
-        static final Shape NONE = new Shape(List.of(), 0, Duration.ZERO);
-    }
-
-    StructureInfo(String name, Kind kind, Shape shape, int replicas, int partitions, long bytes) {
-        this.name = name;
-        this.kind = kind;
-        this.shape = shape;
-        this.replicas = replicas;
-        this.partitions = partitions;
-        this.bytes = bytes;
+    StructureInfo(Inventory.Found found) {
+        this.found = found;
+        description = found.description();
     }
 
     /// The name by which a client opens it.
     public String name() {
-        return name;
+        return description.name();
     }
 
-    /// What it is.
+    /// What it is, as far as [Kind] can say: an arena is [Kind#MEMORY], and a kind of a later release is [Kind#OTHER].
     public Kind kind() {
-        return kind;
+        return Stream.of(Kind.values()).filter(kind -> kind.toString().equals(type())).findAny()
+                .orElse(description.type().equals(ArenaType.TYPE) ? Kind.MEMORY : Kind.OTHER);
+    }
+
+    /// What it is: `map`, `queue`, `counter`, `memory`, `lock`, `arena`, `object`, `sorted-map` or `other`. Later releases add more.
+    public String type() {
+        return description.type().name();
+    }
+
+    /// The further named memory that it consists of, as an arena does. In a cluster these are names of the single nodes.
+    public List<String> parts() {
+        return description.parts();
     }
 
     /// The names of a map's codecs for keys and values, or of a queue's codec. [Codec#raw] opens it without those codecs. For an
     /// object they are the names of its type and of that type's two codecs.
     public List<String> codecs() {
-        return shape.codecs;
+        return description.codecs();
     }
 
     /// The elements that may wait in a queue, which may be [QueueOptions#UNBOUNDED], or the length of memory in bytes; otherwise 0.
     public long capacity() {
-        return shape.capacity;
+        return description.capacity();
     }
 
     /// The visibility timeout of a queue with acknowledged delivery; otherwise zero.
     public Duration visibility() {
-        return shape.visibility;
+        return description.visibility();
     }
 
     /// On how many durable nodes it lies; 0 if it is volatile.
     public int replicas() {
-        return replicas;
+        return found.replicas();
     }
 
     /// Over how many groups a replicated map is spread; otherwise 1.
     public int partitions() {
-        return partitions;
+        return found.partitions();
     }
 
     /// How much of the nodes' memory an unreplicated structure takes, if [Leasehold#list] has told; otherwise 0.
     public long bytes() {
-        return bytes;
+        return found.bytes();
     }
 
     @Override
     public String toString() {
-        return kind + " '" + name + "'";
+        return type() + " '" + name() + "'";
     }
 }

@@ -13,7 +13,8 @@ import io.leasehold.structures.internal.memory.Access;
 import io.leasehold.structures.internal.memory.StaleAccess;
 import io.leasehold.structures.internal.memory.leased.LeaseTerms;
 import io.leasehold.structures.internal.memory.leased.LeasedMemory;
-import io.leasehold.structures.internal.memory.leased.SystemSources;
+import io.leasehold.structures.internal.memory.leased.Memories;
+import io.leasehold.structures.internal.retry.SystemSources;
 import io.leasehold.testkit.Await;
 import io.leasehold.testsupport.Tier;
 import java.time.Duration;
@@ -45,8 +46,8 @@ final class BlockLeasesTest {
     }
 
     private <V> RemoteHashMap<Long, V> open(Session session, LeaseTerms terms, Codec<V> values) {
-        return RemoteHashMap.on(new LeasedMemory(session, session.openHeap("map", MapRoot.bytes(OPTIONS.maxDepth())), Protection.BLOCK,
-                terms, () -> SystemSources.NANOS.getAsLong() + aheadNanos.get(), SystemSources.RANDOM), "map", Codec.LONG,
+        return RemoteHashMap.on(Memories.on(session, session.openHeap("map", MapRoot.bytes(OPTIONS.maxDepth())), Protection.BLOCK,
+                terms, new SystemSources(() -> System.nanoTime() + aheadNanos.get(), SystemSources.PACING.random())), "map", Codec.LONG,
                 values, OPTIONS);
     }
 
@@ -227,7 +228,7 @@ final class BlockLeasesTest {
     @Test
     void whatWasReadOfTheIndexIsReliedOn() {
         try (MemoryNode node = MemoryNode.start(NodeOptions.ofMemory(64 << 20)); Session session = connect(node);
-                LeasedMemory memory = LeasedMemory.open(session, "h", 64, Protection.BLOCK, LeaseTerms.DEFAULT)) {
+                LeasedMemory memory = Memories.open(session, "h", 64, Protection.BLOCK, LeaseTerms.DEFAULT)) {
             try (Access access = memory.access()) {
                 access.read(HeapKind.INDEX, memory.root(), 64);
                 assertThatExceptionOfType(StaleAccess.class).as("the lease is younger").isThrownBy(access::execute);

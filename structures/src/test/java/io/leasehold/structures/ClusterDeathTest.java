@@ -14,6 +14,7 @@ import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.memory.leased.HeapEvents;
 import io.leasehold.structures.internal.memory.leased.LeaseTerms;
 import io.leasehold.structures.internal.memory.leased.SpreadMemory;
+import io.leasehold.structures.internal.retry.SystemSources;
 import io.leasehold.testkit.Await;
 import io.leasehold.testsupport.Jvm;
 import io.leasehold.testsupport.Memcached;
@@ -111,7 +112,8 @@ final class ClusterDeathTest {
     }
 
     private static Memory memory(Session session, String name, LeaseTerms terms) {
-        return new SpreadMemory(session, session.openHeap(name), Protection.STRUCTURE, terms, new AtomicLong(), HeapEvents.IGNORED);
+        return new SpreadMemory(session, session.openHeap(name), Protection.STRUCTURE, terms, SystemSources.PACING, new AtomicLong(),
+                HeapEvents.IGNORED);
     }
 
     /// The node that has the root.

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import com.google.common.collect.ImmutableMap;
 import com.google.common.collect.ImmutableSet;
 import com.google.common.io.Resources;
-import io.leasehold.structures.internal.handle.StructureCalls;
+import io.leasehold.structures.internal.value.ArrayCodec;
 import io.leasehold.testkit.RunSeed;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -74,7 +74,7 @@ final class DerivedCodecsTest {
 
     private record Sample<T>(Codec<T> codec, T value) {
         byte[] bytes() {
-            return StructureCalls.encode(codec, value);
+            return ArrayCodec.encode(codec, value);
         }
 
         void checkRoundTrip() {
@@ -151,9 +151,9 @@ final class DerivedCodecsTest {
             long contents = random.nextLong();
             Order order = order(new Random(contents), random);
             Order shuffled = order(new Random(contents), random);
-            byte[] bytes = StructureCalls.encode(ORDERS, order);
+            byte[] bytes = ArrayCodec.encode(ORDERS, order);
             assertThat(decode(ORDERS, bytes)).as("seed %d", RunSeed.value()).isEqualTo(order).isEqualTo(shuffled);
-            assertThat(StructureCalls.encode(ORDERS, shuffled)).as("seed %d", RunSeed.value()).isEqualTo(bytes);
+            assertThat(ArrayCodec.encode(ORDERS, shuffled)).as("seed %d", RunSeed.value()).isEqualTo(bytes);
         }
         record Real(double value) { }
         assertThat(sample(new Real(Double.longBitsToDouble(-1))).bytes()).isEqualTo(sample(new Real(Double.NaN)).bytes());
@@ -193,13 +193,13 @@ final class DerivedCodecsTest {
                 }
             }
         }
-        byte[] twice = StructureCalls.encode(Codec.listOf(Codec.INT), List.of(1, 1));
+        byte[] twice = ArrayCodec.encode(Codec.listOf(Codec.INT), List.of(1, 1));
         assertThatIllegalArgumentException().isThrownBy(() -> decode(Codec.setOf(Codec.INT), twice)).withMessageContaining("twice");
     }
 
     @Test
     void recordsNestUpToTheLimit() {
-        assertThat(decode(TREES, StructureCalls.encode(TREES, chain(64)))).isEqualTo(chain(64));
+        assertThat(decode(TREES, ArrayCodec.encode(TREES, chain(64)))).isEqualTo(chain(64));
         assertThatIllegalArgumentException().isThrownBy(() -> TREES.encodedBytes(chain(65))).withMessageContaining("deeper than 64");
         for (int depth : new int[] {65, 100_000}) {
             byte[] deep = HexFormat.of().parseHex("010100000001".repeat(depth - 1) + "0100000000");

@@ -12,6 +12,7 @@ import io.leasehold.rdma.Link;
 import io.leasehold.structures.internal.map.layout.MapRoot;
 import io.leasehold.structures.internal.memory.leased.LeaseTerms;
 import io.leasehold.structures.internal.memory.leased.LeasedMemory;
+import io.leasehold.structures.internal.memory.leased.Memories;
 import io.leasehold.testkit.Await;
 import java.time.Duration;
 import java.util.HashMap;
@@ -121,7 +122,7 @@ final class DestroyedStructuresTest {
         try (Deployment deployment = new Deployment(1, Link.LOCAL)) {
             Session session = deployment.connect(WRITER);
             assertThat(session.openOrCreate("first", 1 << 20).address().offset()).isZero();
-            LeasedMemory memory = LeasedMemory.open(session, "it", 64, Protection.STRUCTURE, LeaseTerms.DEFAULT);
+            LeasedMemory memory = Memories.open(session, "it", 64, Protection.STRUCTURE, LeaseTerms.DEFAULT);
             session.allocate(session.report().memory().freeBytes());
             session.freeNamed("first");
 
@@ -135,7 +136,7 @@ final class DestroyedStructuresTest {
         try (Deployment deployment = new Deployment(1, Link.LOCAL)) {
             Session session = deployment.connect(WRITER);
             BooleanSupplier isTicking = JanitorScheduleTest.quickTimer(
-                    LeasedMemory.open(session, "it", MapRoot.bytes(options.maxDepth()), Protection.STRUCTURE, LeaseTerms.DEFAULT));
+                    Memories.open(session, "it", MapRoot.bytes(options.maxDepth()), Protection.STRUCTURE, LeaseTerms.DEFAULT));
             assertThat(isTicking.getAsBoolean()).isTrue();
 
             RemoteHashMap.destroy(session, "it");

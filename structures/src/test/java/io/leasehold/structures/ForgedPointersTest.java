@@ -22,6 +22,7 @@ import io.leasehold.structures.internal.map.layout.SlotWord;
 import io.leasehold.structures.internal.map.layout.SubtableShape;
 import io.leasehold.structures.internal.queue.layout.QueueShape;
 import io.leasehold.structures.internal.queue.layout.SegmentLayout;
+import io.leasehold.structures.internal.value.ArrayCodec;
 import io.leasehold.testkit.RunSeed;
 import io.leasehold.testsupport.Tier;
 import java.lang.foreign.MemorySegment;
@@ -177,7 +178,7 @@ public final class ForgedPointersTest {
         /// One of the eight kinds without an expected value, on a key that may be there.
         private byte[] mapOperation() {
             return Bytes.concat(new byte[9], new byte[] {1, (byte) random.nextInt(8)}, new byte[Long.BYTES],
-                    Ints.toByteArray(Integer.BYTES), StructureCalls.encode(Codec.INT, random.nextInt(2 * KEYS)),
+                    Ints.toByteArray(Integer.BYTES), ArrayCodec.encode(Codec.INT, random.nextInt(2 * KEYS)),
                     Ints.toByteArray(1), new byte[1]);
         }
 

@@ -16,7 +16,7 @@ import io.leasehold.structures.internal.map.state.MapContext;
 import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.memory.SimulatedMemory;
 import io.leasehold.structures.internal.memory.leased.LeaseTerms;
-import io.leasehold.structures.internal.memory.leased.LeasedMemory;
+import io.leasehold.structures.internal.memory.leased.Memories;
 import io.leasehold.testkit.Await;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -160,7 +160,7 @@ final class JanitorScheduleTest {
         try (MemoryNode node = MemoryNode.start(NodeOptions.ofMemory(64 << 20))) {
             BooleanSupplier isTicking;
             try (Session session = Session.connect(node.address(), SessionOptions.defaults())) {
-                isTicking = quickTimer(LeasedMemory.open(session, "map", MapRoot.bytes(8), Protection.STRUCTURE, LeaseTerms.DEFAULT));
+                isTicking = quickTimer(Memories.open(session, "map", MapRoot.bytes(8), Protection.STRUCTURE, LeaseTerms.DEFAULT));
             }
             Await.until(Duration.ofSeconds(30), "the timer to stop", () -> !isTicking.getAsBoolean());
         }

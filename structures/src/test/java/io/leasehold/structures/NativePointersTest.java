@@ -12,6 +12,7 @@ import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
 import java.lang.foreign.MemorySegment;
 import java.nio.charset.StandardCharsets;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -54,6 +55,9 @@ final class NativePointersTest {
                 long address = arena.malloc(2L * BYTES);
                 long pointer = arena.pointer(address);
                 arena.setRoot(address);
+                // Its faults would keep carriers from the virtual threads that serving them needs.
+                assertThatThrownBy(CompletableFuture.supplyAsync(() -> arena.pointer(address), Thread::startVirtualThread)::join)
+                        .hasCauseInstanceOf(IllegalStateException.class).hasMessageContaining("platform threads");
                 Thread other = Thread.ofPlatform().start(() -> libc("memset", pointer, 7, BYTES));
                 libc("memset", pointer + BYTES, 7, BYTES);
                 other.join();

@@ -129,9 +129,10 @@ final class ReconnectingTest {
                 Leasehold client = Leasehold.builder().nodes(relay.address()).options(quick).listener((_, state) -> states.add(state))
                         .connect();
                 ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            var impatient = client.map("map", Codec.INT, Codec.INT).timeout(Duration.ofMillis(100)).open();
+            HeldTime time = new HeldTime();
+            var impatient = time.clientOn(client.session()).map("map", Codec.INT, Codec.INT).timeout(Duration.ofMillis(100)).open();
             var patient = client.map("map", Codec.INT, Codec.INT).timeout(LONG).open();
-            var queue = client.queue("queue", Codec.INT).timeout(Duration.ofMillis(100)).open();
+            var queue = time.clientOn(client.session()).queue("queue", Codec.INT).timeout(Duration.ofMillis(100)).open();
             patient.put(1, 1);
             Future<Integer> blocked = threads.submit(queue::take);
             Future<Integer> pending = queue.async().take();
@@ -140,6 +141,7 @@ final class ReconnectingTest {
             (isSilent ? (Runnable) relay::hold : (Runnable) relay::cut).run();
             assertThat(states.take()).isEqualTo(ConnectionState.DISCONNECTED);
             Future<Integer> waiting = threads.submit(() -> patient.put(1, 2));
+            time.start();
             for (ThrowingCallable call : List.<ThrowingCallable>of(() -> impatient.put(1, 3), queue::poll,
                     () -> queue.poll(1, TimeUnit.MILLISECONDS), () -> queue.put(0))) {
                 assertThatThrownBy(call).isInstanceOfSatisfying(NodeUnavailableException.class, e -> {
@@ -147,6 +149,7 @@ final class ReconnectingTest {
                     assertThat(e.effect()).isEqualTo(LeaseException.Effect.NONE);
                 });
             }
+            time.stop();
             direct.queue("queue", Codec.INT).open().addAll(List.of(7, 8));
             relay.restore();
 

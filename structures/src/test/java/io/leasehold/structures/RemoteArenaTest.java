@@ -217,9 +217,11 @@ final class RemoteArenaTest {
         MemoryNode dying = MemoryNode.start(NodeOptions.ofMemory(8 * MIB));
         Duration brief = Duration.ofMillis(300);
         try (Session at = Session.connect(dying.address(), SessionOptions.defaults().withTimeouts(WAIT, Duration.ofSeconds(1)))) {
-            RemoteArena arena = small(at).named("heap").timeout(brief).open();
+            HeldTime time = new HeldTime();
+            RemoteArena arena = time.clientOn(at).arena().residentBytes(64 << 10).named("heap").timeout(brief).open();
             long address = filled(arena, MIB);
             dying.close();
+            time.start();
             assertThatThrownBy(() -> arena.getInt(address)).isInstanceOf(NodeUnavailableException.class);
             assertThatThrownBy(arena::close).isInstanceOf(NodeUnavailableException.class);
         }

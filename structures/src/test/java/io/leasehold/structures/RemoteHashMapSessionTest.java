@@ -10,8 +10,8 @@ import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.structures.internal.map.layout.MapRoot;
 import io.leasehold.structures.internal.memory.leased.LeaseTerms;
-import io.leasehold.structures.internal.memory.leased.LeasedMemory;
-import io.leasehold.structures.internal.memory.leased.SystemSources;
+import io.leasehold.structures.internal.memory.leased.Memories;
+import io.leasehold.structures.internal.retry.SystemSources;
 import io.leasehold.testkit.Await;
 import io.leasehold.testkit.RunSeed;
 import io.leasehold.testkit.history.History;
@@ -61,7 +61,7 @@ class RemoteHashMapSessionTest {
     @TestFactory
     List<DynamicNode> guavaSuiteForConcurrentMaps() {
         TestSuite suite = RemoteHashMapGuavaTest.suite("RemoteHashMap at a node",
-                LeasedMemory.open(session, "guava", MapRoot.bytes(OPTIONS.maxDepth()), Protection.STRUCTURE,
+                Memories.open(session, "guava", MapRoot.bytes(OPTIONS.maxDepth()), Protection.STRUCTURE,
                         LeaseTerms.DEFAULT));
         assertThat(GuavaSuites.count(suite)).as("tests that apply").isGreaterThan(500);
         return GuavaSuites.of(suite);
@@ -148,8 +148,8 @@ class RemoteHashMapSessionTest {
         MapOptions validated = OPTIONS.withNearCache(NearCache.validated(100));
         try (Session other = Session.connect(node.address(), SessionOptions.defaults());
                 RemoteHashMap<String, Long> writer = RemoteHashMap.open(session, "near", Codec.UTF_8, Codec.LONG, OPTIONS);
-                RemoteHashMap<String, Long> reader = RemoteHashMap.on(new LeasedMemory(other, other.openHeap("near",
-                        MapRoot.bytes(OPTIONS.maxDepth())), Protection.STRUCTURE, terms, SystemSources.NANOS, SystemSources.RANDOM),
+                RemoteHashMap<String, Long> reader = RemoteHashMap.on(Memories.on(other, other.openHeap("near",
+                        MapRoot.bytes(OPTIONS.maxDepth())), Protection.STRUCTURE, terms, SystemSources.PACING),
                         "near", Codec.UTF_8, Codec.LONG, validated)) {
             for (long i = 0; i < 8_000; i++) {
                 if (i % 3 == 0) {

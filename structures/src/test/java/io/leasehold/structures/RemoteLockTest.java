@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.leasehold.lease.LeaseExpiredException;
 import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NodeOptions;
+import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.Link;
@@ -17,6 +18,7 @@ import io.leasehold.testsupport.Relay;
 import io.leasehold.testsupport.Tier;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -277,5 +279,46 @@ final class RemoteLockTest {
         other.destroy(other.describe("lock").orElseThrow());
         assertThat(tokenOfOneHold(other.lock("lock"))).isGreaterThan(lock.token());
         assertLost(lock);
+    }
+
+    private static RemoteLock lockAt(Leasehold client, String name, Duration skew) {
+        return new RemoteLock(client.opener, name, InstantSource.offset(InstantSource.system(), skew));
+    }
+
+    private static void awaitNames(MemoryNode node, int count) {
+        try (Session session = Session.connect(node.address(), SessionOptions.defaults())) {
+            Await.until(LONG, count + " names", () -> session.names().size() == count);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void anUnusedLockTakesNothing_andItsTokensGrowWhateverTheClocksSay(boolean isCluster) {
+        MemoryNode node = own(MemoryNode.start(NODE));
+        Leasehold client = connect("127.0.0.1:" + node.address().port() + (isCluster ? "," + start(NODE.withNode(1)) : ""));
+        RemoteLock held = acquired(client);
+        long first = tokenOfOneHold(client.lock("order"));
+        IntStream.range(0, Tier.of(50, isCluster ? 5_000 : 70_000)).forEach(order -> tokenOfOneHold(client.lock("order" + order)));
+        awaitNames(node, isCluster ? 2 : 1);
+
+        assertThat(tokenOfOneHold(lockAt(client, "order", Duration.ofDays(-1)))).isGreaterThan(first);
+        assertThat(RemoteLock.open(client.session(), "lock").tryLock()).isFalse();
+        held.unlock();
+        RemoteLock.destroy(client.session(), "order0");
+        awaitNames(node, 0);
+    }
+
+    @Test
+    void theNodeKeepsALockFromTheFuture_andMemoryThatOnlyLooksLikeOne() {
+        MemoryNode node = own(MemoryNode.start(NODE));
+        Leasehold client = connect("127.0.0.1:" + node.address().port());
+        client.session().openOrCreate("lock/own", 128);
+        long ahead = tokenOfOneHold(lockAt(client, "ahead", Duration.ofDays(1)));
+        tokenOfOneHold(client.lock("usual"));
+        Await.until(LONG, "the usual lock has gone", () -> client.describe("usual").isEmpty());
+
+        assertThat(client.list()).map(StructureInfo::name).containsExactly("ahead", "own");
+        assertThat(tokenOfOneHold(client.lock("usual"))).isLessThan(ahead);
+        assertThat(tokenOfOneHold(client.lock("ahead"))).isGreaterThan(ahead);
     }
 }

@@ -10,6 +10,7 @@ import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.structures.internal.memory.leased.LeaseTerms;
 import io.leasehold.structures.internal.memory.leased.LeasedMemory;
+import io.leasehold.structures.internal.memory.leased.Memories;
 import io.leasehold.structures.internal.queue.layout.QueueShape;
 import io.leasehold.testkit.Await;
 import io.leasehold.testkit.RunSeed;
@@ -67,7 +68,7 @@ final class RemoteQueueSessionTest {
         List<DynamicNode> all = new ArrayList<>();
         for (QueueOptions options : List.of(SMALL, SMALL.withCapacity(16))) {
             String name = "guava, capacity " + options.capacity();
-            LeasedMemory memory = LeasedMemory.open(session, name, QueueShape.ROOT_BYTES, options.protection(), LeaseTerms.PASSING);
+            LeasedMemory memory = Memories.open(session, name, QueueShape.ROOT_BYTES, options.protection(), LeaseTerms.PASSING);
             TestSuite suite = RemoteQueueGuavaTest.suite(name, memory, options);
             assertThat(GuavaSuites.count(suite)).as("tests that apply").isGreaterThan(200);
             all.add(DynamicContainer.dynamicContainer(name, GuavaSuites.of(suite)));

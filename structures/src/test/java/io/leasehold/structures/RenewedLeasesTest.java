@@ -13,7 +13,7 @@ import io.leasehold.structures.internal.memory.WatchedMemory;
 import io.leasehold.structures.internal.memory.leased.HeapEvents;
 import io.leasehold.structures.internal.memory.leased.LeaseTerms;
 import io.leasehold.structures.internal.memory.leased.LeasedMemory;
-import io.leasehold.structures.internal.memory.leased.SystemSources;
+import io.leasehold.structures.internal.retry.SystemSources;
 import io.leasehold.testsupport.Tier;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -32,7 +32,7 @@ final class RenewedLeasesTest {
 
     private LeasedMemory memory(Session session, MapOptions options) {
         return new LeasedMemory(session, session.openHeap("map", MapRoot.bytes(options.maxDepth())), options.protection(),
-                LeaseTerms.DEFAULT, () -> SystemSources.NANOS.getAsLong() + aheadNanos.get(), new Random(Tier.QUICK_SEED), grants,
+                LeaseTerms.DEFAULT, new SystemSources(() -> System.nanoTime() + aheadNanos.get(), new Random(Tier.QUICK_SEED)), grants,
                 HeapEvents.IGNORED, null);
     }
 

@@ -9,8 +9,9 @@ import io.leasehold.lease.SessionOptions;
 import io.leasehold.structures.internal.map.layout.MapRoot;
 import io.leasehold.structures.internal.memory.leased.LeaseTerms;
 import io.leasehold.structures.internal.memory.leased.LeasedMemory;
-import io.leasehold.structures.internal.memory.leased.SystemSources;
+import io.leasehold.structures.internal.memory.leased.Memories;
 import io.leasehold.structures.internal.queue.layout.QueueShape;
+import io.leasehold.structures.internal.retry.SystemSources;
 import io.leasehold.testkit.RunSeed;
 import io.leasehold.testkit.history.FifoQueue;
 import io.leasehold.testkit.history.Linearizability;
@@ -61,8 +62,7 @@ final class ShortLeasesTest {
     }
 
     private static LeasedMemory memory(Session session, String name, long rootBytes, Protection protection, LeaseTerms terms) {
-        return new LeasedMemory(session, session.openHeap(name, rootBytes), protection, terms, SystemSources.NANOS,
-                SystemSources.RANDOM);
+        return Memories.on(session, session.openHeap(name, rootBytes), protection, terms, SystemSources.PACING);
     }
 
     private static void run(List<HammerClient> clients, long seed) throws InterruptedException {

@@ -6,7 +6,7 @@ import io.leasehold.rdma.Link;
 import io.leasehold.structures.internal.map.layout.MapRoot;
 import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.memory.leased.LeaseTerms;
-import io.leasehold.structures.internal.memory.leased.LeasedMemory;
+import io.leasehold.structures.internal.memory.leased.Memories;
 import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
@@ -21,7 +21,7 @@ final class SlowClientTest {
     void anOperationThatOutlastsEveryUsualLeaseEnds() {
         MapOptions options = MapOptions.defaults().withMaxDepth(2).withTimeout(Duration.ofSeconds(60));
         try (Deployment deployment = new Deployment(1, Link.LOCAL)) {
-            Memory memory = LeasedMemory.open(deployment.connect(Deployment.WRITER), "map", MapRoot.bytes(2), Protection.STRUCTURE,
+            Memory memory = Memories.open(deployment.connect(Deployment.WRITER), "map", MapRoot.bytes(2), Protection.STRUCTURE,
                     new LeaseTerms(TERM, TERM, TERM, TERM.multipliedBy(100), true));
             try (var map = RemoteHashMap.on(memory, "map", Codec.INT, Codec.INT, options)) {
                 map.put(1, 1);

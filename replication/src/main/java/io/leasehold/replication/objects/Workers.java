@@ -2,6 +2,7 @@ package io.leasehold.replication.objects;
 
 import com.google.common.base.Throwables;
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.leasehold.rdma.internal.shared.Threads;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -27,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 
 /// The threads on which the code of types runs. An applier only waits for them, so it can give up on code that never returns. Thread-safe.
 final class Workers {
-    private static final ThreadFactory THREADS = Thread.ofPlatform().daemon().name("leasehold-object").factory();
+    private static final ThreadFactory THREADS = Threads.daemon("leasehold-object").factory();
     /// A wait counts polls instead of reading a clock, so a pause of the process counts as one.
     private static final Duration POLL = Duration.ofMillis(100);
     /// For so many times the limit, a wait for a query or a snapshot is no stall.

@@ -3,6 +3,7 @@ package io.leasehold.replication.raft;
 import com.google.common.base.Throwables;
 import com.google.common.collect.Sets;
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.replication.disk.Damage;
 import io.leasehold.replication.disk.DataDirectory;
 import io.leasehold.replication.disk.GroupFiles;
@@ -318,7 +319,7 @@ public final class Groups implements AutoCloseable {
                 // The leadership has just changed, or a new member has not caught up. The caller comes again.
                 LOG.log(Level.DEBUG, () -> "group " + group + " refused a change", e);
             }
-        }, Thread::startVirtualThread));
+        }, Threads.virtual("leasehold-groups")::start));
     }
 
     /// Lets time pass in the groups that this node leads, and takes the snapshots that are due in all.

@@ -1,5 +1,6 @@
 package io.leasehold.replication.raft;
 
+import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.replication.state.Entry;
 import io.leasehold.replication.state.Held;
 import io.leasehold.replication.state.HeldObject;
@@ -67,7 +68,7 @@ public final class Proposer {
         this.replica = replica;
         this.node = node;
         gate = new Gate(replica, node.clock());
-        thread = Thread.ofPlatform().daemon().name("leasehold-proposer-" + group).unstarted(this::run);
+        thread = Threads.daemon("leasehold-proposer-" + group).unstarted(this::run);
     }
 
     void start() {

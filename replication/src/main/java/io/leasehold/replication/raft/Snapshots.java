@@ -1,6 +1,7 @@
 package io.leasehold.replication.raft;
 
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.replication.disk.DataDirectory;
 import io.leasehold.replication.disk.GroupFiles;
 import io.leasehold.replication.disk.SnapshotFile;
@@ -199,7 +200,7 @@ final class Snapshots implements StateMachineStorage {
         long coveredBytes = logBytes.getAndSet(0);
         boolean wasWanted = isWanted;
         isWanted = false;
-        writer = Thread.ofPlatform().daemon().name("leasehold-snapshot").start(() -> {
+        writer = Threads.daemon("leasehold-snapshot").start(() -> {
             try {
                 write(image);
                 if (publish(position, StoredSnapshot.digestOf(draft))) {

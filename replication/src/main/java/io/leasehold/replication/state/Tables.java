@@ -8,6 +8,7 @@ import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.Session;
 import io.leasehold.structures.internal.map.ReplicaTable;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
+import io.leasehold.structures.internal.retry.Pacing;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.HexFormat;
@@ -28,6 +29,7 @@ public final class Tables {
     private static final int ATTEMPTS_PER_WARNING = 100;
 
     private final Session session;
+    private final Pacing pacing;
     private final RandomGenerator random;
     private final LongConsumer onFull;
     private final AtomicLong storedBytes = new AtomicLong();
@@ -35,9 +37,10 @@ public final class Tables {
 
     /// @param session the only one that may write replicas
     /// @param onFull is told what the replicas store when the node has no room for more, and throws if waiting is of no use
-    public Tables(Session session, RandomGenerator random, LongConsumer onFull) {
+    public Tables(Session session, Pacing pacing, RandomGenerator random, LongConsumer onFull) {
         this.onFull = onFull;
         this.session = session;
+        this.pacing = pacing;
         this.random = random;
     }
 
@@ -63,7 +66,7 @@ public final class Tables {
     }
 
     ReplicaTable create(String heap, int seed) {
-        return get(() -> ReplicaTable.create(session.successor(Duration.ZERO), heap, seed));
+        return get(() -> ReplicaTable.create(session.successor(Duration.ZERO), heap, seed, pacing));
     }
 
     void destroy(String heap) {

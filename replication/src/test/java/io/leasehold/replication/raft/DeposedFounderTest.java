@@ -8,7 +8,6 @@ import io.leasehold.lease.NodeSettings;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.replication.TestCluster;
-import io.leasehold.structures.internal.replicated.ClusterClient;
 import io.leasehold.structures.internal.replicated.Peers;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
 import io.leasehold.structures.internal.replicated.protocol.Place;
@@ -53,7 +52,7 @@ final class DeposedFounderTest {
                 List.of("127.0.0.1:" + Ports.unused(), addresses.get(1), addresses.get(2)));
         cluster.start(0);
         session = Session.connect(addresses.getFirst(), SessionOptions.defaults());
-        peers = ClusterClient.of(session, LONG).peers();
+        peers = TestCluster.raw(session).peers();
         Await.until(LONG, "node 0 runs its replica", () -> !replicas().isEmpty());
     }
 

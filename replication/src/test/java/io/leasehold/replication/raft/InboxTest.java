@@ -13,6 +13,7 @@ import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.internal.replicated.Peers;
 import io.leasehold.structures.internal.replicated.protocol.Layout;
 import io.leasehold.structures.internal.replicated.protocol.Request;
+import io.leasehold.structures.internal.retry.SystemSources;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -68,7 +69,8 @@ final class InboxTest {
         data = DataDirectory.open(root, 0, random);
         data.update(identity -> identity.asFounder(List.of(0, 1, 2)));
         groups = new Groups(data, new Peers(Peers.Seeds.of(client.session()), System::nanoTime),
-                new Surroundings(new Tables(client.session(), random, _ -> { }), ObjectHost.load(), System::nanoTime,
+                new Surroundings(new Tables(client.session(), SystemSources.PACING, random, _ -> { }), ObjectHost.load(),
+                        System::nanoTime,
                         InstantSource.system(), random, _ -> 0, new Timeouts(Duration.ofSeconds(30)), () -> 700, () -> Condition.WELL,
                         failure::complete));
         groups.ensure(GROUP, IntStream.range(0, 3).mapToObj(node -> new Layout.Member(node, 0, "", 0, false)).toList());

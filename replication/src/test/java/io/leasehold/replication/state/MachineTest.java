@@ -11,6 +11,7 @@ import io.leasehold.structures.internal.replicated.protocol.Edit;
 import io.leasehold.structures.internal.replicated.protocol.Encoder;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
+import io.leasehold.structures.internal.retry.SystemSources;
 import io.leasehold.testkit.Await;
 import io.leasehold.testkit.RunSeed;
 import java.nio.ByteBuffer;
@@ -42,7 +43,7 @@ final class MachineTest {
     private static final UUID LANE = new UUID(1, 2);
 
     private final Leasehold client = Leasehold.embedded();
-    private final Tables tables = new Tables(client.session(), new Random(RunSeed.value()), _ -> { });
+    private final Tables tables = new Tables(client.session(), SystemSources.PACING, new Random(RunSeed.value()), _ -> { });
     private final ObjectHost host = ObjectHost.load();
     private Machine machine = new Machine(new Structures(tables, host));
     private long index;

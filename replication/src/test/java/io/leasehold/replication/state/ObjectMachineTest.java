@@ -15,6 +15,7 @@ import io.leasehold.structures.internal.replicated.protocol.Answer;
 import io.leasehold.structures.internal.replicated.protocol.Command;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
+import io.leasehold.structures.internal.retry.SystemSources;
 import io.leasehold.structures.internal.value.ArrayCodec;
 import io.leasehold.testkit.Await;
 import io.leasehold.testkit.RunSeed;
@@ -50,7 +51,7 @@ final class ObjectMachineTest {
 
     @AutoClose
     private static final Leasehold CLIENT = Leasehold.embedded();
-    private final Tables tables = new Tables(CLIENT.session(), new Random(RunSeed.value()), _ -> { });
+    private final Tables tables = new Tables(CLIENT.session(), SystemSources.PACING, new Random(RunSeed.value()), _ -> { });
     private Machine machine = machine(Duration.ofMinutes(1), LEDGER);
     private long roomBytes = 1 << 30;
     private long timeMicros = 1;

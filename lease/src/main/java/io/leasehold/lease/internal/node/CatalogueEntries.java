@@ -40,6 +40,10 @@ final class CatalogueEntries {
         }
     }
 
+    boolean mayBeFreed(Allocation entry) {
+        return !kept.contains(entry);
+    }
+
     void freed(Allocation space) {
         kept.remove(space);
         swapped.remove(space);
@@ -52,6 +56,6 @@ final class CatalogueEntries {
         }
         List<Allocation> settled = swapped.stream().filter(space -> !space.isLeased()).toList();
         settled.forEach(swapped::remove);
-        return settled.stream().filter(space -> !kept.contains(space) && memory.firstWord(space) == 0).toList();
+        return settled.stream().filter(space -> mayBeFreed(space) && memory.firstWord(space) == 0).toList();
     }
 }

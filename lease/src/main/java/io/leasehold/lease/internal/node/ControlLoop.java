@@ -2,6 +2,7 @@ package io.leasehold.lease.internal.node;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.rdma.Yielding;
+import io.leasehold.rdma.internal.shared.Threads;
 import java.lang.System.Logger.Level;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -62,7 +63,7 @@ final class ControlLoop {
     ControlLoop(String name, LongSupplier clock, Turns turns) {
         this.clock = clock;
         this.turns = turns;
-        thread = Thread.ofPlatform().name(name).daemon().unstarted(this::loop);
+        thread = Threads.daemon(name).unstarted(this::loop);
     }
 
     void start() {

@@ -46,6 +46,8 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -78,6 +80,7 @@ public final class MemoryDesk implements Tenants.Heaps {
     // Heaps and named memory draw their ids from one sequence.
     private long lastId;
     private Consumer<NodeHeap> onDestroy = _ -> { };
+    private BiConsumer<Allocation, Boolean> onIdentify = (_, _) -> { };
 
     /// @param evict ends all leases on memory, and refuses the requests for it, before it is freed
     /// @param letExpire has those of some leases that exclude nobody not be extended any more
@@ -103,6 +106,11 @@ public final class MemoryDesk implements Tenants.Heaps {
     /// Has `action` run before a heap is destroyed.
     void onDestroy(Consumer<NodeHeap> action) {
         onDestroy = action;
+    }
+
+    /// Has `action` see the named memory that a client after 0.1.0 opens, and whether it is new.
+    void onIdentify(BiConsumer<Allocation, Boolean> action) {
+        onIdentify = action;
     }
 
     HeapUpkeep upkeep() {
@@ -180,6 +188,7 @@ public final class MemoryDesk implements Tenants.Heaps {
 
     Reply identify(NodeSession session, OpenNamed request) throws RefusedException {
         Named opened = openNamed(session, request);
+        onIdentify.accept(named.get(request.name()), opened.created());
         return new Identified(named.get(request.name()).use().allocation(), opened);
     }
 
@@ -218,9 +227,17 @@ public final class MemoryDesk implements Tenants.Heaps {
         if (space.account() != session.account) {
             permissions.checkMayDestroy(session, space.use().target());
         }
-        named.remove(request.name());
-        release(space);
+        freeName(space);
         return new Done();
+    }
+
+    void freeName(Allocation space) {
+        named.remove(space.target().name());
+        release(space);
+    }
+
+    Optional<Allocation> findFreeableEntry(String name) {
+        return Optional.ofNullable(named.get(name)).filter(catalogue::mayBeFreed);
     }
 
     /// The lease proves that the name still means the memory that the client copied, and that no other holder has changed it since.
@@ -484,10 +501,7 @@ public final class MemoryDesk implements Tenants.Heaps {
 
     /// Frees the catalogue entries and the chunks that nobody needs any more.
     void freeUnused() {
-        for (Allocation entry : catalogue.takeUnused()) {
-            named.remove(entry.use().target().name());
-            release(entry);
-        }
+        catalogue.takeUnused().forEach(this::freeName);
         for (Allocation chunk : memory.takeOffers()) {
             if (chunk.use() instanceof Use.HeapChunk(NodeHeap heap, HeapKind _) && heap.giveUp(chunk)) {
                 release(chunk);

@@ -11,6 +11,7 @@ import io.leasehold.lease.internal.node.memory.Pool;
 import io.leasehold.lease.internal.protocol.ControlMessage.Acquire;
 import io.leasehold.lease.internal.protocol.ControlMessage.AllocateExtent;
 import io.leasehold.lease.internal.protocol.ControlMessage.Request;
+import io.leasehold.lease.internal.resident.ResidentProvider;
 import java.lang.System.Logger.Level;
 import java.util.Collection;
 import java.util.Set;
@@ -30,11 +31,10 @@ final class MemoryWaits {
     private static final int NEEDED_PART = 32;
     /// How long a request waits for leases to end. Structures have terms of a second, and extend them at half-time.
     private static final long EXPIRY_NANOS = TimeUnit.MILLISECONDS.toNanos(2500);
-    /// The lengths of the root of a map whose directory can move, at a single node and in a cluster.
-    private static final Set<Long> SHORT_ROOT_BYTES = Set.of(9_536L, 17_728L);
 
     private static final System.Logger LOG = System.getLogger(MemoryWaits.class.getName());
 
+    private final @Nullable ResidentProvider provider = ResidentProvider.load();
     private final MemoryDesk desk;
     private final NodeMemory memory;
     private final Shortage shortage;
@@ -111,12 +111,11 @@ final class MemoryWaits {
                 expectsMore(heap));
     }
 
-    /// Whether a released client leases the short root of a map that another one is still creating. It would try to create the map itself
-    /// in that root, and fail. A map's first word is written last.
+    /// Whether a released client leases a root that another one is still creating.
     boolean meetsUnfinishedRoot(NodeSession session, Acquire acquire) {
         Allocation root = acquire.wholeChunk() ? memory.at(acquire.offset()) : null;
-        return root != null && root.use() instanceof Allocation.Use.HeapRoot(NodeHeap heap) && SHORT_ROOT_BYTES.contains(root.lengthBytes())
-                && !heap.users().isCreator(session.id) && memory.firstWord(root) == 0;
+        return root != null && root.use() instanceof Allocation.Use.HeapRoot(NodeHeap heap) && !heap.users().isCreator(session.id)
+                && provider != null && provider.isUnfinished(root.lengthBytes(), memory.firstWord(root));
     }
 
     private @Nullable NodeHeap heapOf(Request request) {

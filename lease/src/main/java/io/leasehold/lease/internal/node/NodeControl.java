@@ -22,6 +22,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
 import io.leasehold.lease.internal.time.TimingWheel;
 import io.leasehold.rdma.ConnectionRequest;
 import java.lang.System.Logger.Level;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -67,7 +68,7 @@ public final class NodeControl implements ControlLoop.Turns {
     /// @param epoch a number that no other run of this node has; not 0
     /// @param chance unknown to clients
     public NodeControl(NodeOptions options, List<PoolSize> pools, long epoch, RandomGenerator chance, NodeFabric fabric,
-            @Nullable CallProvider replication) {
+            InstantSource wallClock, @Nullable CallProvider replication) {
         this.epoch = epoch;
         this.fabric = fabric;
         clock = options.clock();
@@ -82,6 +83,7 @@ public final class NodeControl implements ControlLoop.Turns {
         LeaseRules rules = new LeaseRules(memory, permissions, fabric.leaseBytesMax());
         servers = new Servers(options, fabric, memory, rules, loop);
         tenants = new Tenants(options, epoch, fabric, memory, this::tell, wheel);
+        memory.onIdentify(new UnusedLocks(memory, wheel, clock, wallClock)::opened);
         memory.onDestroy(tenants::destroying);
         NodeCalls calls = new NodeCalls(options, fabric, replication, tenants, memory::permitCalls, this::tell, closer);
         sessions = new SessionTable(options, epoch, fabric, wheel, servers, memory, calls, leftovers, closer, this::tell);

@@ -154,8 +154,6 @@ public final class ControlCodec {
     public static final int NAMES_MAX = 15;
     /// Longest name or principal, in bytes of UTF-8.
     static final int NAME_BYTES_MAX = 255;
-    /// How the names of a cluster's catalogue entries begin. A node guards them as it guards heaps.
-    public static final String CATALOGUE_PREFIX = "catalogue/";
     /// Longest detail of a failure, in bytes of UTF-8.
     static final int DETAIL_BYTES_MAX = 1024;
 

@@ -1,5 +1,8 @@
 package io.leasehold.lease.internal.resident;
 
+import java.util.ServiceLoader;
+import org.jspecify.annotations.Nullable;
+
 /// Brings the engine that a node runs directly on its own memory. Each node finds at most one by [java.util.ServiceLoader], and has its
 /// own instance. Thread-safe.
 public interface ResidentProvider {
@@ -11,4 +14,12 @@ public interface ResidentProvider {
 
     /// Makes the engine of one heap. It must not access `memory` yet.
     Resident attach(ResidentMemory memory);
+
+    /// Whether a root that another session has created is in a state that a 0.1.0 client must not see.
+    boolean isUnfinished(long rootBytes, long firstWord);
+
+    /// A new instance of the provider on the class path, if there is one.
+    static @Nullable ResidentProvider load() {
+        return ServiceLoader.load(ResidentProvider.class, ResidentProvider.class.getClassLoader()).findFirst().orElse(null);
+    }
 }

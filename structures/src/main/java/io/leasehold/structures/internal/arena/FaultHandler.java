@@ -6,6 +6,7 @@ import static java.lang.foreign.ValueLayout.JAVA_SHORT;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.lease.OutOfBoundsException;
+import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.structures.internal.arena.Libc.Call;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -54,7 +55,7 @@ public final class FaultHandler implements AutoCloseable {
 
     public static FaultHandler start(MappedFrames frames, PagedMemory memory, Consumer<? super Throwable> onFailure) {
         FaultHandler handler = new FaultHandler(frames, memory, onFailure);
-        Thread.ofPlatform().daemon().name("leasehold-arena-faults").start(handler::run);
+        Threads.daemon("leasehold-arena-faults").start(handler::run);
         return handler;
     }
 

@@ -44,8 +44,7 @@ public final class NamedStore implements Store {
         this.nodes = nodes;
         this.name = name;
         this.random = random;
-        // A cluster and each of its nodes have separate namespaces, so both may have an arena of this name.
-        prefix = name + (nodes.retry(nodes::all).isOfCluster() ? "/cluster-part-" : "/part-");
+        prefix = prefixOf(name, nodes.retry(nodes::all));
         if (header.lengthBytes() != Ownership.HEADER_BYTES) {
             throw new IllegalArgumentException("named memory '" + name + "' is no arena");
         }
@@ -63,18 +62,13 @@ public final class NamedStore implements Store {
         return part.matches() ? Optional.of(part.group(1)) : Optional.empty();
     }
 
-    /// Whether named memory of this length has parts, and is thus the header of an arena.
-    public static boolean isArena(Session session, String name, long lengthBytes) {
-        return lengthBytes == Ownership.HEADER_BYTES && session.nodes().stream().anyMatch(node -> hasPart(session, node, name));
+    /// A cluster and each of its nodes have separate namespaces, so both may have an arena of one name.
+    private static String prefixOf(String arena, Session session) {
+        return arena + (session.isOfCluster() ? "/cluster-part-" : "/part-");
     }
 
-    private static boolean hasPart(Session session, int node, String name) {
-        try {
-            return session.on(node).names().stream().anyMatch(entry -> ownerOf(entry.name()).equals(Optional.of(name)));
-        } catch (NodeUnavailableException | UnsupportedOperationException _) {
-            // Other memory must be freed although a node is away, or too old to list its names.
-            return false;
-        }
+    static boolean isPart(String memory, String arena, Session session) {
+        return memory.startsWith(prefixOf(arena, session)) && ownerOf(memory).equals(Optional.of(arena));
     }
 
     /// Frees an arena that nobody has open, even if it is damaged or has lost parts.
@@ -106,11 +100,11 @@ public final class NamedStore implements Store {
 
     /// Reclaims what an earlier owner allocated and did not commit, or failed to free.
     private void freePartsExcept(Set<String> kept) {
-        for (int node : nodes.retry(nodes::all).nodes()) {
+        Session all = nodes.retry(nodes::all);
+        for (int node : all.nodes()) {
             try {
                 List<String> garbage = nodes.at(node).names().stream().map(NameEntry::name)
-                        .filter(part -> part.startsWith(prefix) && ownerOf(part).equals(Optional.of(name))
-                                && !kept.contains(part)).toList();
+                        .filter(part -> isPart(part, name, all) && !kept.contains(part)).toList();
                 if (!garbage.isEmpty()) {
                     // This comes after the listing, so the list has no part of a later owner.
                     nodes.retry(ownership::verify);

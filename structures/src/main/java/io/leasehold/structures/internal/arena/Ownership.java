@@ -12,6 +12,7 @@ import io.leasehold.lease.LeaseRequest;
 import io.leasehold.lease.NamedMemory;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.Session;
+import io.leasehold.rdma.internal.shared.Threads;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -62,7 +63,7 @@ final class Ownership implements AutoCloseable {
                 ownership.renew();
                 return granted;
             });
-            Thread.ofVirtual().name("leasehold-arena-owner").start(() -> ownership.renewEvery(term.dividedBy(RENEWALS_PER_TERM)));
+            Threads.virtual("leasehold-arena-owner").start(() -> ownership.renewEvery(term.dividedBy(RENEWALS_PER_TERM)));
             return ownership;
         } catch (LeaseConflictException e) {
             throw LeaseConflictException.of("arena '" + header.name() + "' is open elsewhere; it has one opener at a time", e);

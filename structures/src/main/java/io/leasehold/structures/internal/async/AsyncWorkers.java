@@ -1,20 +1,24 @@
 package io.leasehold.structures.internal.async;
 
+import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.structures.internal.async.OperationFuture.Kind;
+import io.leasehold.structures.internal.retry.Deadline;
+import io.leasehold.structures.internal.retry.Pacing;
+import io.leasehold.structures.internal.retry.TimeLimit;
+import java.util.ArrayDeque;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// Runs a structure's asynchronous operations on a bounded set of virtual threads, which start with the first operations and end
-/// when idle.
+/// Runs a structure's asynchronous operations on virtual threads, a bounded number at a time. An operation gives its turn
+/// up before it completes its future, so the callers' callbacks may block. One that gets no turn within the handle's timeout fails.
 ///
 /// An operation that has to wait for others ([#attempt]) gives its thread back between two attempts, so any number of waiting
 /// operations leaves room for those that would end their wait. [OperationFuture] says what happens when a caller completes a
@@ -25,26 +29,33 @@ public final class AsyncWorkers implements AutoCloseable {
     /// Operations of one structure that have not ended.
     static final int PENDING_MAX = 1 << 16;
 
-    private static final long IDLE_SECONDS = 5;
     private static final long WAIT_NANOS_MIN = 20_000;
     private static final long WAIT_NANOS_MAX = 2_000_000;
     private static final long SPIN_NANOS_MAX = 300_000;
+    /// The timer keeps a handle for no longer after its last operation, whatever the timeout is.
+    private static final long WATCH_NANOS = 1_000_000_000;
+    private static final ThreadFactory THREADS = Threads.virtual("leasehold-async").factory();
 
     private final String name;
     private final LongSupplier clock;
-    private final ScheduledThreadPoolExecutor threads;
+    private final Supplier<Deadline> deadlines;
     private final Set<Operation<?>> pending = ConcurrentHashMap.newKeySet();
     private final AtomicInteger count = new AtomicInteger();
+    private volatile boolean isClosed;
+    // Guarded by this.
+    private final ArrayDeque<Queued> queued = new ArrayDeque<>();
+    private int running;
+    private boolean isWatched;
 
-    /// @param name the structure's, for threads and messages
-    /// @param clock `Memory.clock()` of the structure
-    public AsyncWorkers(String name, LongSupplier clock) {
+    private record Queued(Operation<?> operation, Deadline deadline) {
+    }
+
+    /// @param name the structure's, for messages
+    public AsyncWorkers(String name, TimeLimit timeout, Pacing pacing) {
         this.name = name;
-        this.clock = clock;
-        threads = new ScheduledThreadPoolExecutor(THREADS_MAX, Thread.ofVirtual().name("leasehold-" + name + "-", 0).factory());
-        threads.setKeepAliveTime(IDLE_SECONDS, TimeUnit.SECONDS);
-        threads.allowCoreThreadTimeOut(true);
-        threads.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+        clock = pacing.clock();
+        String what = "an asynchronous operation on " + name;
+        deadlines = () -> timeout.start(pacing, what);
     }
 
     /// Runs `operation` and completes with what it returns or throws.
@@ -90,20 +101,56 @@ public final class AsyncWorkers implements AutoCloseable {
             return operation.future;
         }
         pending.add(operation);
-        operation.future.whenComplete((answer, failure) -> {
-            pending.remove(operation);
-            count.decrementAndGet();
-            operation.leave();
-        });
-        operation.schedule(0);
+        operation.future.whenComplete((_, _) -> operation.leave());
+        enqueue(operation);
         return operation.future;
+    }
+
+    private void enqueue(Operation<?> operation) {
+        synchronized (this) {
+            if (running >= THREADS_MAX && !isClosed) {
+                queued.add(new Queued(operation, deadlines.get()));
+                if (!isWatched) {
+                    failOverdue();
+                }
+                return;
+            }
+            running++;
+        }
+        THREADS.newThread(operation::step).start();
+    }
+
+    private void passTurn() {
+        Queued next;
+        synchronized (this) {
+            next = queued.poll();
+            running -= next == null ? 1 : 0;
+        }
+        if (next != null) {
+            THREADS.newThread(next.operation::step).start();
+        }
+    }
+
+    private synchronized void failOverdue() {
+        while (!queued.isEmpty() && queued.getFirst().deadline.isOver()) {
+            Queued late = queued.remove();
+            late.operation.failUnlessOnThread(() -> late.deadline.unavailable("it has waited for the handle's other operations", null));
+        }
+        isWatched = !queued.isEmpty();
+        if (isWatched) {
+            HandleTimer.after(Math.min(WATCH_NANOS, queued.getFirst().deadline.remainingNanos()), this::failOverdue);
+        }
     }
 
     /// Lets operations that are on a thread end by themselves; fails all others.
     @Override
     public void close() {
-        threads.shutdown();
-        pending.forEach(Operation::failUnlessOnThread);
+        isClosed = true;
+        pending.stream().map(operation -> operation.failUnlessOnThread(this::closed)).toList().forEach(CompletableFuture::join);
+    }
+
+    private RuntimeException closed() {
+        return new IllegalStateException(name + " was closed before the operation began or while it waited");
     }
 
     private final class Operation<T extends @Nullable Object> {
@@ -127,29 +174,19 @@ public final class AsyncWorkers implements AutoCloseable {
             this.undelivered = undelivered;
         }
 
-        void schedule(long delayNanos) {
-            try {
-                threads.schedule(this::step, delayNanos, TimeUnit.NANOSECONDS);
-            } catch (RejectedExecutionException e) {
-                failUnlessOnThread();
-            }
-        }
-
         private void step() {
             if (!future.beginAttempt()) {
+                passTurn();
                 return;
             }
             try {
-                T answer = attempt.get();
+                T answer = attemptInTurn();
                 long left = timeoutNanos - (clock.getAsLong() - begin);
-                if (answer != null) {
-                    if (!future.succeed(answer)) {
+                if (answer != null || left <= 0) {
+                    leave();
+                    if (!future.succeed(answer != null ? answer : otherwise) && answer != null) {
                         undelivered.accept(answer);
                     }
-                    return;
-                }
-                if (left <= 0) {
-                    future.succeed(otherwise);
                     return;
                 }
                 long delay = Math.min(waitNanos, left);
@@ -157,37 +194,61 @@ public final class AsyncWorkers implements AutoCloseable {
                 if (future.endAttempt()) {
                     return;
                 }
-                if (waiters == null || delay < SPIN_NANOS_MAX && waiters.isEmpty() && turn == null) {
-                    schedule(delay);
+                if (waiters == null || isClosed || delay < SPIN_NANOS_MAX && waiters.isEmpty() && turn == null) {
+                    HandleTimer.after(delay, () -> enqueue(this));
                 } else {
                     awaitTurn(waiters.enqueue(left));
                 }
             } catch (Throwable e) {
+                leave();
                 future.fail(e);
+            }
+        }
+
+        private T attemptInTurn() {
+            try {
+                if (isClosed) {
+                    throw closed();
+                }
+                return attempt.get();
+            } finally {
+                passTurn();
             }
         }
 
         private void awaitTurn(CompletableFuture<?> next) {
             turn = next;
-            next.thenRun(() -> schedule(0));
+            next.thenRun(() -> enqueue(this));
             if (future.isDone()) {
                 leave();
             }
         }
 
+        /// Comes before the operation completes its future, whose callbacks may block, and again after any completion.
         void leave() {
+            if (pending.remove(this)) {
+                count.decrementAndGet();
+            }
             CompletableFuture<?> last = turn;
             if (waiters != null && last != null) {
+                turn = null;
                 last.cancel(false);
                 waiters.leave();
             }
         }
 
-        void failUnlessOnThread() {
-            if (future.beginAttempt()) {
-                future.fail(
-                        new IllegalStateException(name + " was closed before the operation began or while it waited"));
+        /// Fails the future on another thread, which runs its callbacks. The result completes before those do.
+        CompletableFuture<?> failUnlessOnThread(Supplier<RuntimeException> failure) {
+            if (!future.beginAttempt()) {
+                return CompletableFuture.completedFuture(null);
             }
+            // A future runs its latest dependent first.
+            CompletableFuture<?> failed = future.handle((_, _) -> this);
+            THREADS.newThread(() -> {
+                leave();
+                future.fail(failure.get());
+            }).start();
+            return failed;
         }
     }
 }

@@ -5,15 +5,17 @@ import com.google.common.primitives.Longs;
 import io.leasehold.lease.OutOfBoundsException;
 import io.leasehold.structures.AccessPath;
 import io.leasehold.structures.MapOptions;
+import io.leasehold.structures.internal.handle.Share;
 import io.leasehold.structures.internal.map.ReplicaReader;
 import io.leasehold.structures.internal.replicated.ClusterClient;
-import io.leasehold.structures.internal.replicated.Deadline;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
 import io.leasehold.structures.internal.replicated.protocol.Edit;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.replicated.protocol.Place;
 import io.leasehold.structures.internal.replicated.protocol.Row;
 import io.leasehold.structures.internal.replicated.protocol.Structure;
+import io.leasehold.structures.internal.retry.Deadline;
+import io.leasehold.structures.internal.type.HandleSettings;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
@@ -21,7 +23,7 @@ import java.time.Duration;
 import java.util.function.Function;
 
 /// A range of bytes behind a group's log. Thread-safe.
-public final class ReplicatedBytes {
+public final class ReplicatedBytes implements Share.Store {
     private static final ValueLayout.OfLong WORD = ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
 
     private final ClusterClient client;
@@ -30,19 +32,15 @@ public final class ReplicatedBytes {
     private final String what;
     private final ReplicaReader reader;
 
-    /// @param isOneSided false to read only through the log
-    public ReplicatedBytes(ClusterClient client, Structure structure, Duration timeout, boolean isOneSided) {
+    public ReplicatedBytes(ClusterClient client, Structure structure, HandleSettings settings) {
         this.client = client;
         place = structure.places().getFirst();
         lengthBytes = structure.spec().capacity();
         what = structure.spec().kind().noun() + " '" + structure.spec().name() + "'";
         int pages = (int) Math.min(MapOptions.defaults().locationCacheEntries(), Math.ceilDiv(lengthBytes, Row.PAGE_BYTES));
+        Duration timeout = settings.timeout().length();
         reader = new ReplicaReader(client, place, what, MapOptions.defaults().withTimeout(timeout).withLocationCacheEntries(pages),
-                AccessPath.AUTOMATIC, isOneSided);
-    }
-
-    public long lengthBytes() {
-        return lengthBytes;
+                AccessPath.AUTOMATIC, settings.isOneSided());
     }
 
     private int checkRange(long offset, long bytes) {
@@ -97,6 +95,7 @@ public final class ReplicatedBytes {
         return client.run(place, operation, Answer.Value.class, client.begin(verb + what)).value();
     }
 
+    @Override
     public void close() {
         client.close();
         reader.close();

@@ -4,15 +4,12 @@ import io.leasehold.lease.HeapKind;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.structures.internal.handle.Engine;
 import io.leasehold.structures.internal.memory.Access;
-import io.leasehold.structures.internal.memory.LiveBlocks;
 import io.leasehold.structures.internal.memory.Memory;
-import io.leasehold.structures.internal.memory.RetryBudget;
 import io.leasehold.structures.internal.memory.StaleAccess;
-import io.leasehold.structures.internal.memory.Sweeper;
+import io.leasehold.structures.internal.retry.RetryBudget;
+import io.leasehold.structures.internal.retry.TimeLimit;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
-import java.time.Duration;
-import java.util.function.LongPredicate;
 import java.util.function.LongUnaryOperator;
 import java.util.function.ToIntFunction;
 
@@ -31,9 +28,9 @@ public final class CounterEngine implements Engine<CounterEngine> {
 
     private final Memory memory;
     private final String description;
-    private final Duration timeout;
+    private final TimeLimit timeout;
 
-    private CounterEngine(Memory memory, String description, Duration timeout) {
+    private CounterEngine(Memory memory, String description, TimeLimit timeout) {
         this.memory = memory;
         this.description = description;
         this.timeout = timeout;
@@ -42,7 +39,7 @@ public final class CounterEngine implements Engine<CounterEngine> {
     /// Opens the counter in `memory`, and creates it with the value 0 if there is none.
     ///
     /// @throws IllegalArgumentException if `memory` holds something else
-    public static CounterEngine open(Memory memory, String name, Duration timeout) {
+    public static CounterEngine open(Memory memory, String name, TimeLimit timeout) {
         CounterEngine counter = new CounterEngine(memory, "an operation on counter '" + name + "'", timeout);
         // Another kind of structure that is being created has the first word 0 too.
         long format = memory.rootBytes() == ROOT_BYTES ? counter.read(0) : -1;
@@ -58,21 +55,6 @@ public final class CounterEngine implements Engine<CounterEngine> {
     @Override
     public CounterEngine on(Memory other) {
         return new CounterEngine(other, description, timeout);
-    }
-
-    @Override
-    public Sweeper sweeper() {
-        return new Sweeper() {
-            @Override
-            public boolean prepare() {
-                return false;
-            }
-
-            @Override
-            public void sweep(LiveBlocks live, LongPredicate isSparse) {
-                // A counter has no blocks.
-            }
-        };
     }
 
     public long get() {
@@ -141,6 +123,6 @@ public final class CounterEngine implements Engine<CounterEngine> {
     }
 
     private RetryBudget budget() {
-        return new RetryBudget(memory.clock(), description, timeout);
+        return timeout.budget(memory, description);
     }
 }

@@ -2,12 +2,13 @@ package io.leasehold.structures.internal.counter;
 
 import io.leasehold.structures.internal.bytes.ReplicatedBytes;
 import io.leasehold.structures.internal.handle.Calls;
-import io.leasehold.structures.internal.memory.RetryBudget;
+import io.leasehold.structures.internal.handle.Share;
+import io.leasehold.structures.internal.retry.RetryBudget;
 import java.util.function.LongUnaryOperator;
 import java.util.function.Supplier;
 
 /// Where a counter's value is: in the memory that the handle changes itself, or behind a replicated log. Thread-safe.
-public interface CounterStore {
+public interface CounterStore extends Share.Store {
     long get();
 
     long getAndAdd(long delta);
@@ -15,8 +16,6 @@ public interface CounterStore {
     long compareAndExchange(long expected, long desired);
 
     long getAndUpdate(LongUnaryOperator function);
-
-    void close();
 
     /// The counter in a node's memory.
     record Direct(Calls<CounterEngine> calls) implements CounterStore {

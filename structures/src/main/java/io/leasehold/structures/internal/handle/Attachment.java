@@ -2,6 +2,7 @@ package io.leasehold.structures.internal.handle;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.lease.LeaseException;
+import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.structures.internal.memory.Memory;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
@@ -44,10 +45,11 @@ final class Attachment<E extends Engine<E>> {
         }
     }
 
-    void noteUse() {
+    Attachment<E> noteUse() {
         if (!wasUsed) {
             wasUsed = true;
         }
+        return this;
     }
 
     /// Returns whether [#noteUse()] was called since the last call.
@@ -99,7 +101,7 @@ final class Attachment<E extends Engine<E>> {
     }
 
     private void closeInBackground() {
-        Thread.ofVirtual().name("leasehold-detach").start(this::close);
+        Threads.virtual("leasehold-detach").start(this::close);
     }
 
     private void close() {

@@ -6,10 +6,10 @@ import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.internal.resident.ResidentCaller;
 import io.leasehold.structures.AccessPath;
-import io.leasehold.structures.internal.memory.Backoff;
 import io.leasehold.structures.internal.memory.Memory;
-import io.leasehold.structures.internal.memory.RetryBudget;
 import io.leasehold.structures.internal.memory.leased.LeasedMemory;
+import io.leasehold.structures.internal.retry.Deadline;
+import io.leasehold.structures.internal.retry.TimeLimit;
 import java.lang.System.Logger.Level;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -40,7 +40,7 @@ public final class CallLink {
 
     private final AccessPath path;
     private final byte[] description;
-    private final Duration timeout;
+    private final TimeLimit timeout;
     /// `null` if the attachment makes no calls.
     private final @Nullable Route route;
 
@@ -57,7 +57,7 @@ public final class CallLink {
     ///
     /// @param timeout of the handle
     /// @throws IllegalArgumentException if `path` forces calls that this memory cannot make
-    public CallLink(Memory memory, AccessPath path, byte[] description, Duration timeout) {
+    public CallLink(Memory memory, AccessPath path, byte[] description, TimeLimit timeout) {
         this.path = path;
         this.description = description;
         this.timeout = timeout;
@@ -252,7 +252,7 @@ public final class CallLink {
 
         /// Sends an update again until the node says what became of it, as long as the session lives.
         private byte[] repeat(byte[] request, OutcomeUnknownException lost) {
-            RetryBudget budget = new RetryBudget(memory.clock(), "call", timeout);
+            Deadline deadline = timeout.start(memory, "a call");
             int attempts = 0;
             do {
                 try {
@@ -262,12 +262,12 @@ public final class CallLink {
                     }
                     return response;
                 } catch (NodeUnavailableException | OutcomeUnknownException | CapacityException _) {
-                    Outage.pause(Backoff.nanos(memory.random(), attempts++, REPEAT_PAUSE_MIN_NANOS, REPEAT_PAUSE_MAX_NANOS));
+                    memory.backOff(attempts++, REPEAT_PAUSE_MIN_NANOS, REPEAT_PAUSE_MAX_NANOS);
                 } catch (LeaseException e) {
                     lost.addSuppressed(e);
                     break;
                 }
-            } while (memory.isConnected() && budget.remaining().isPositive());
+            } while (memory.isConnected() && !deadline.isOver());
             throw lost;
         }
     }

@@ -11,8 +11,10 @@ public interface Engine<E extends Engine<E>> {
     /// Returns the same structure on another memory, with the caches and hints of this one. It does not ask the node.
     E on(Memory memory);
 
-    /// Returns the structure's part in one sweep.
-    Sweeper sweeper();
+    /// Returns the structure's part in one sweep. The default suits a structure without blocks.
+    default Sweeper sweeper() {
+        return (_, _) -> { };
+    }
 
     /// Removes what has expired, for an operation that lacks memory. It stops after about `limit`, and returns whether it found anything.
     default boolean shed(Duration limit) {

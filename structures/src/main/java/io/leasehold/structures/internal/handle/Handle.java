@@ -3,13 +3,16 @@ package io.leasehold.structures.internal.handle;
 import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.LeaseException;
+import io.leasehold.lease.LeaseExpiredException;
 import io.leasehold.structures.internal.async.HandleTimer;
 import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.memory.StaleAccess;
 import io.leasehold.structures.internal.memory.leased.HeapEvents;
 import io.leasehold.structures.internal.memory.leased.HeapMemory;
 import io.leasehold.structures.internal.memory.leased.SpreadMemory;
-import io.leasehold.structures.internal.memory.leased.SystemSources;
+import io.leasehold.structures.internal.retry.Deadline;
+import io.leasehold.structures.internal.retry.Retry;
+import io.leasehold.structures.internal.retry.TimeLimit;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
@@ -38,28 +41,29 @@ public final class Handle<E extends Engine<E>> implements Calls<E> {
     private static final Duration CLOSE_WAIT = Duration.ofSeconds(1);
 
     private final String name;
-    private final Duration timeout;
+    private final Retry retry;
     /// `null` for a handle that keeps the one memory that it was given.
     private final @Nullable Sweeps<E> sweeps;
     private final @Nullable Origin origin;
     private final ReentrantLock lock = new ReentrantLock();
     private volatile Attachment<E> current;
     private volatile boolean isClosed;
-    private volatile long shedFromNanos = SystemSources.NANOS.getAsLong();
+    private volatile long shedFromNanos;
 
     private Handle(String name, Memory memory, E engine) {
         this.name = name;
-        timeout = Duration.ZERO;
+        retry = new Retry(name, TimeLimit.fixed(Duration.ZERO), memory);
         origin = null;
         sweeps = null;
         current = new Attachment<>(memory, engine);
     }
 
-    private Handle(String name, Origin origin, Duration timeout, Function<Memory, E> opening) {
+    private Handle(String name, Origin origin, TimeLimit timeout, Function<Memory, E> opening) {
         this.name = name;
         this.origin = origin;
-        this.timeout = timeout;
-        sweeps = new Sweeps<>(name, origin, timeout);
+        retry = new Retry("an operation on '" + name + "'", timeout, origin.pacing);
+        shedFromNanos = origin.pacing.clock().getAsLong();
+        sweeps = new Sweeps<>(name, origin, timeout.length());
         current = attach(origin, memory -> {
             if (memory instanceof SpreadMemory spread) {
                 spread.admitRoot();
@@ -68,6 +72,7 @@ public final class Handle<E extends Engine<E>> implements Calls<E> {
         });
         current.noteUse();
         sweeps.start(() -> current.engine);
+        origin.releaseAfter(this);
     }
 
     /// Returns a handle that uses `memory` until it is closed, and never retries.
@@ -79,7 +84,7 @@ public final class Handle<E extends Engine<E>> implements Calls<E> {
     ///
     /// @param name for messages
     /// @param opening reads or creates the structure's root
-    public static <E extends Engine<E>> Handle<E> open(String name, Origin origin, Duration timeout, Function<Memory, E> opening) {
+    public static <E extends Engine<E>> Handle<E> open(String name, Origin origin, TimeLimit timeout, Function<Memory, E> opening) {
         try {
             return new Handle<>(name, origin, timeout, opening);
         } catch (RuntimeException e) {
@@ -166,29 +171,35 @@ public final class Handle<E extends Engine<E>> implements Calls<E> {
     }
 
     private <A, T extends @Nullable Object> T call(A argument, BiFunction<E, A, T> step, boolean waits) {
-        Outage outage = null;
-        while (true) {
-            Attachment<E> attachment = null;
-            try {
-                attachment = enter();
-                attachment.noteUse();
-                return apply(attachment, argument, step);
-            } catch (LeaseException e) {
-                if (sweeps == null || e.effect() == LeaseException.Effect.UNKNOWN) {
-                    throw e;
-                }
-                outage = outage != null ? outage : new Outage(name, timeout);
-                if (e instanceof CapacityException && attachment != null) {
-                    if (outage.isOver() || !(shed(attachment) || makeRoom(sweeps, attachment))) {
-                        throw e;
-                    }
-                } else {
-                    boolean isLost = attachment != null && !attachment.memory.isConnected();
-                    // A caller that does not wait still tries a successor that is there already.
-                    outage.sitOut(e, isLost, waits || (attachment != null && isLost && attachment.isRetired()));
-                }
-            }
+        Attachment<E> first = null;
+        try {
+            first = enter().noteUse();
+            return apply(first, argument, step);
+        } catch (LeaseException e) {
+            AtomicReference<@Nullable Attachment<E>> used = new AtomicReference<>(first);
+            return Retry.<T>after(e, retry.start(), (failure, deadline) -> retries(failure, deadline, used.getAndSet(null), waits), () -> {
+                Attachment<E> next = enter().noteUse();
+                used.set(next);
+                return apply(next, argument, step);
+            });
         }
+    }
+
+    /// @param used `null` if the operation got no attachment
+    private boolean retries(LeaseException failure, Deadline deadline, @Nullable Attachment<E> used, boolean waits) {
+        if (sweeps == null || failure.effect() == LeaseException.Effect.UNKNOWN) {
+            return false;
+        }
+        if (failure instanceof CapacityException && used != null) {
+            return !deadline.isOver() && (shed(used) || makeRoom(sweeps, used));
+        }
+        boolean isLost = used != null && !used.memory.isConnected();
+        boolean isOutage = Retry.isOutage(failure) || (isLost && failure instanceof LeaseExpiredException);
+        // A caller that does not wait still tries a successor that is there already.
+        if (isOutage && !waits && !(used != null && isLost && used.isRetired())) {
+            throw deadline.giveUp(failure);
+        }
+        return isOutage;
     }
 
     private <A, T extends @Nullable Object> T apply(Attachment<E> attachment, A argument, BiFunction<E, A, T> step) {
@@ -214,12 +225,12 @@ public final class Handle<E extends Engine<E>> implements Calls<E> {
     ///
     /// @return whether the operation that lacked memory on `failed` should run again
     private boolean shed(Attachment<E> failed) {
-        long startNanos = SystemSources.NANOS.getAsLong();
+        long startNanos = retry.pacing().clock().getAsLong();
         if (startNanos - shedFromNanos < 0 || !failed.enter()) {
             return false;
         }
         try {
-            if (apply(failed, timeout.dividedBy(2), Engine::shed)) {
+            if (apply(failed, retry.limit().length().dividedBy(2), Engine::shed)) {
                 failed.retireAndClose();
                 failed.awaitClosed(CLOSE_WAIT);
                 return true;
@@ -227,7 +238,7 @@ public final class Handle<E extends Engine<E>> implements Calls<E> {
         } catch (LeaseException | StaleAccess _) {
             // The operation itself has had no effect, and reports its own failure.
         }
-        long endNanos = SystemSources.NANOS.getAsLong();
+        long endNanos = retry.pacing().clock().getAsLong();
         shedFromNanos = endNanos + SHED_PAUSE_FACTOR * (endNanos - startNanos);
         return false;
     }

@@ -1,5 +1,6 @@
 package io.leasehold.structures.internal.handle;
 
+import com.google.common.base.Suppliers;
 import io.leasehold.lease.RemoteHeap;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionHold;
@@ -9,14 +10,19 @@ import io.leasehold.structures.internal.memory.leased.HeapMemory;
 import io.leasehold.structures.internal.memory.leased.LeaseTerms;
 import io.leasehold.structures.internal.memory.leased.LeasedMemory;
 import io.leasehold.structures.internal.memory.leased.SpreadMemory;
-import io.leasehold.structures.internal.memory.leased.SystemSources;
+import io.leasehold.structures.internal.retry.Pacing;
+import java.lang.ref.Cleaner;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Where a handle's memories come from: one structure, and the session through which the program opened it. Thread-safe.
 public final class Origin {
+    private static final Supplier<Cleaner> CLEANER = Suppliers.memoize(Cleaner::create);
+
+    final Pacing pacing;
     private final Session session;
     private final RemoteHeap heap;
     private final Protection protection;
@@ -26,7 +32,8 @@ public final class Origin {
     /// The root's node asks for sweeps in its responses to heartbeats, so an idle handle stays connected to that one node.
     private final AtomicReference<@Nullable SessionHold> atRoot = new AtomicReference<>();
 
-    public Origin(Session session, RemoteHeap heap, Protection protection, LeaseTerms terms) {
+    public Origin(Session session, RemoteHeap heap, Protection protection, LeaseTerms terms, Pacing pacing) {
+        this.pacing = pacing;
         this.session = session;
         this.heap = heap;
         this.protection = protection;
@@ -57,6 +64,13 @@ public final class Origin {
         holdAtRoot(null);
     }
 
+    /// Has a handle that the program drops [#release] too. Only a cluster's session can go idle.
+    void releaseAfter(Object handle) {
+        if (session.isOfCluster()) {
+            CLEANER.get().register(handle, this::release);
+        }
+    }
+
     private void holdAtRoot(@Nullable SessionHold next) {
         SessionHold last = atRoot.getAndSet(next);
         if (last != null) {
@@ -65,7 +79,7 @@ public final class Origin {
     }
 
     private HeapMemory attach(Session now, Protection wanted, HeapEvents events) {
-        return now.isOfCluster() ? new SpreadMemory(now, heap.in(now), wanted, terms, grants, events)
-                : new LeasedMemory(now, heap.in(now), wanted, terms, SystemSources.NANOS, SystemSources.RANDOM, grants, events, null);
+        return now.isOfCluster() ? new SpreadMemory(now, heap.in(now), wanted, terms, pacing, grants, events)
+                : new LeasedMemory(now, heap.in(now), wanted, terms, pacing, grants, events, null);
     }
 }

@@ -24,10 +24,10 @@ public final class Recreating<E extends Engine<E>> implements Calls<E> {
 
     /// @param opening opens the name, and creates the structure if there is none
     /// @param discarding destroys what is left of a structure that has lost a node
-    public Recreating(Supplier<Handle<E>> opening, Consumer<Handle<E>> discarding) {
+    public Recreating(Handle<E> first, Supplier<Handle<E>> opening, Consumer<Handle<E>> discarding) {
         this.opening = opening;
         this.discarding = discarding;
-        current = opening.get();
+        current = first;
     }
 
     @Override

@@ -1,7 +1,6 @@
 package io.leasehold.structures.internal.handle;
 
 import io.leasehold.structures.Codec;
-import io.leasehold.structures.internal.value.ArrayCodec;
 import java.lang.foreign.MemorySegment;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
@@ -81,15 +80,6 @@ public final class StructureCalls {
         return isUpdate ? 3 + 2 * Long.BYTES : 2 + Long.BYTES;
     }
 
-    /// A codec of that name which passes bytes through.
-    public static Codec<byte[]> rawCodec(String name) {
-        return new RawCodec(name);
-    }
-
-    public static <T> byte[] encode(Codec<T> codec, T value) {
-        return ArrayCodec.encode(codec, value);
-    }
-
     private static int sizeOf(byte[] bytes) {
         return Integer.BYTES + bytes.length;
     }
@@ -115,22 +105,5 @@ public final class StructureCalls {
         }
         from.position(from.position() + length);
         return length;
-    }
-
-    private record RawCodec(String name) implements Codec<byte[]> {
-        @Override
-        public int encodedBytes(byte[] value) {
-            return value.length;
-        }
-
-        @Override
-        public void encode(byte[] value, MemorySegment into) {
-            Codec.BYTES.encode(value, into);
-        }
-
-        @Override
-        public byte[] decode(MemorySegment from) {
-            return Codec.BYTES.decode(from);
-        }
     }
 }

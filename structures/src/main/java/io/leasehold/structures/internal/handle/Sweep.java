@@ -8,13 +8,12 @@ import io.leasehold.lease.Extent;
 import io.leasehold.lease.HeapSweep;
 import io.leasehold.lease.LeaseConflictException;
 import io.leasehold.lease.RemoteHeap;
-import io.leasehold.structures.internal.memory.Backoff;
 import io.leasehold.structures.internal.memory.LiveBlocks;
 import io.leasehold.structures.internal.memory.Memory;
-import io.leasehold.structures.internal.memory.RetryBudget;
 import io.leasehold.structures.internal.memory.Sweeper;
 import io.leasehold.structures.internal.memory.leased.HeapMemory;
-import io.leasehold.structures.internal.memory.leased.SystemSources;
+import io.leasehold.structures.internal.retry.RetryBudget;
+import io.leasehold.structures.internal.retry.TimeLimit;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -98,14 +97,14 @@ final class Sweep<E extends Engine<E>> {
     /// Waits at the root's node first: a client that is no writer there cannot become one at another node.
     private void awaitWriters() {
         for (HeapSweep part : parts) {
-            RetryBudget budget = new RetryBudget(SystemSources.NANOS, "a sweep", writerWait);
+            RetryBudget budget = TimeLimit.fixed(writerWait).budget(origin.pacing, "a sweep");
             boolean haveClosed = part.recallWriters();
             for (int polls = 0; !haveClosed; polls++) {
                 if (isCancelled.getAsBoolean()) {
                     throw new IllegalStateException("the handle was closed");
                 }
                 budget.retry("waiting for the writers", null);
-                Outage.pause(Backoff.nanos(SystemSources.RANDOM, polls, POLL_MIN_NANOS, POLL_MAX_NANOS));
+                origin.pacing.backOff(polls, POLL_MIN_NANOS, POLL_MAX_NANOS);
                 haveClosed = part.haveWritersClosed();
             }
         }

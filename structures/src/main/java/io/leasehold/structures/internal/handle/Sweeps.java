@@ -4,8 +4,8 @@ import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NodeRestartedException;
+import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.structures.internal.memory.StaleAccess;
-import io.leasehold.structures.internal.memory.leased.SystemSources;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -33,13 +33,15 @@ final class Sweeps<E extends Engine<E>> {
     private final ReentrantLock sweeping = new ReentrantLock();
     /// `null` before the structure is open and after it is closed.
     private volatile @Nullable Supplier<E> engines;
-    private volatile long notBeforeNanos = SystemSources.NANOS.getAsLong();
-    private volatile long relievedNanos = notBeforeNanos - RELIEF_PAUSE_NANOS;
+    private volatile long notBeforeNanos;
+    private volatile long relievedNanos;
 
     Sweeps(String name, Origin origin, Duration timeout) {
         this.name = name;
         this.origin = origin;
         this.timeout = timeout;
+        notBeforeNanos = origin.pacing.clock().getAsLong();
+        relievedNanos = notBeforeNanos - RELIEF_PAUSE_NANOS;
     }
 
     void start(Supplier<E> latestEngine) {
@@ -56,8 +58,8 @@ final class Sweeps<E extends Engine<E>> {
     }
 
     private void startInBackground() {
-        if (engines != null && SystemSources.NANOS.getAsLong() - notBeforeNanos >= 0 && isStarted.compareAndSet(false, true)) {
-            Thread.ofVirtual().name("leasehold-sweep-" + name).start(() -> {
+        if (engines != null && origin.pacing.clock().getAsLong() - notBeforeNanos >= 0 && isStarted.compareAndSet(false, true)) {
+            Threads.virtual("leasehold-sweep-" + name).start(() -> {
                 sweeping.lock();
                 try {
                     sweep(false);
@@ -75,7 +77,7 @@ final class Sweeps<E extends Engine<E>> {
     /// @param release has it let go
     /// @return whether the operation should run again
     boolean relieve(boolean isOutdated, Runnable release) {
-        long arrivedNanos = SystemSources.NANOS.getAsLong();
+        long arrivedNanos = origin.pacing.clock().getAsLong();
         // A function of the caller may be running inside an operation that a sweep waits for, so the wait is bounded.
         if (!Uninterruptibles.tryLockUninterruptibly(sweeping, timeout)) {
             return false;
@@ -85,10 +87,10 @@ final class Sweeps<E extends Engine<E>> {
                 return isOutdated || relievedNanos - arrivedNanos > 0;
             }
             release.run();
-            while (!sweep(true) && SystemSources.NANOS.getAsLong() - arrivedNanos < RIVAL_WAIT_NANOS) {
-                Outage.pause(RIVAL_POLL_NANOS);
+            while (!sweep(true) && origin.pacing.clock().getAsLong() - arrivedNanos < RIVAL_WAIT_NANOS) {
+                origin.pacing.pause(RIVAL_POLL_NANOS);
             }
-            relievedNanos = SystemSources.NANOS.getAsLong();
+            relievedNanos = origin.pacing.clock().getAsLong();
             return true;
         } finally {
             sweeping.unlock();
@@ -106,7 +108,7 @@ final class Sweeps<E extends Engine<E>> {
         } catch (LeaseException | StaleAccess | IllegalStateException e) {
             LOG.log(System.Logger.Level.DEBUG, "the sweep of '" + name + "' failed; a later one does its work", e);
             boolean isLasting = e instanceof AccessDeniedException || e instanceof NodeRestartedException;
-            notBeforeNanos = SystemSources.NANOS.getAsLong() + (isLasting ? GIVE_UP_NANOS : RETRY_NANOS);
+            notBeforeNanos = origin.pacing.clock().getAsLong() + (isLasting ? GIVE_UP_NANOS : RETRY_NANOS);
             return true;
         }
     }

@@ -1,6 +1,7 @@
 package io.leasehold.structures.internal.lock;
 
 import com.google.common.collect.Comparators;
+import io.leasehold.lease.Batch;
 import io.leasehold.lease.Lease;
 import io.leasehold.lease.LeaseConflictException;
 import io.leasehold.lease.LeaseException;
@@ -10,6 +11,8 @@ import io.leasehold.lease.NamedMemory;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.Placement;
 import io.leasehold.lease.Session;
+import io.leasehold.lease.internal.names.ReservedNames;
+import io.leasehold.rdma.internal.shared.Threads;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -23,10 +26,9 @@ import java.util.concurrent.TimeUnit;
 ///
 /// No lease outlives the node's longest term, and between two leases on one range a waiting client would get its turn. So a lock has two
 /// cells. A client needs both at once to begin, and then keeps one. From time to time it leases the other before it gives that one up.
-/// The first cell holds the latest token.
+/// The first cell holds the latest token, and the mark that lets the node free the lock when it is unused.
 public final class Tenure {
-    private static final int CELL_BYTES = 64;
-    public static final long BYTES = 2L * CELL_BYTES;
+    private static final int CELL_BYTES = ReservedNames.LOCK_BYTES / 2;
     /// The session extends a lease by this at half-life, so a client that falls silent keeps the lock for 1.5 s to 6 s.
     private static final Duration TERM = Duration.ofSeconds(3);
     private static final Duration LIFE = Duration.ofSeconds(60);
@@ -60,17 +62,23 @@ public final class Tenure {
     }
 
     /// Tries to acquire the lock in the named memory `name`, for up to `timeout` and a short time at most.
+    ///
+    /// @throws LeaseConflictException if the lock was freed meanwhile; even `tryLock` then has to try again
     public static Optional<Tenure> begin(Session session, String name, Duration timeout, InstantSource wallClock) {
         // A cluster keeps its names on node 0. A holder on another node would not notice that a restart has given the name away.
-        NamedMemory memory = session.openOrCreate(name, BYTES, session.isOfCluster() ? Placement.on(0) : Placement.anywhere());
+        NamedMemory memory = session.openOrCreate(name, ReservedNames.LOCK_BYTES,
+                session.isOfCluster() ? Placement.on(0) : Placement.anywhere());
         Session part = session.isOfCluster() ? session.on(memory.address().node()) : session;
         Cells cells = new Cells(part, memory, Comparators.min(LIFE, part.maxTerm()));
         Duration wait = Comparators.min(timeout, Comparators.min(WAIT, cells.period().dividedBy(2)));
         Lease first = null;
         try {
             first = cells.lease(0, wait);
-            try (Lease second = cells.lease(1, wait)) {
-                long last = first.fetchAndAdd(0, 0);
+            try (Lease second = cells.lease(1, wait); Batch batch = part.batch()) {
+                int position = batch.fetchAndAdd(first, 0, 0);
+                batch.compareAndSwap(first, Long.BYTES, 0, ReservedNames.LOCK_MARK);
+                batch.execute();
+                long last = batch.previous(position);
                 long token = Math.max(last + 1, ChronoUnit.MICROS.between(Instant.EPOCH, wallClock.instant()));
                 // The node has executed this under the first lease, which was therefore live when it granted the second.
                 if (first.compareAndSwap(0, last, token) != last || !second.isLive()) {
@@ -81,8 +89,10 @@ public final class Tenure {
                 first = null;
                 return Optional.of(tenure);
             }
-        } catch (LeaseConflictException | LeaseExpiredException | NoSuchNameException _) {
+        } catch (LeaseConflictException | LeaseExpiredException _) {
             return Optional.empty();
+        } catch (NoSuchNameException e) {
+            throw LeaseConflictException.of("the lock was freed during each attempt", e);
         } finally {
             if (first != null) {
                 first.close();
@@ -92,7 +102,7 @@ public final class Tenure {
 
     private void start(Lease first) {
         watch(first);
-        Thread.ofVirtual().name("leasehold-lock").start(this::keep);
+        Threads.virtual("leasehold-lock").start(this::keep);
     }
 
     private void watch(Lease watched) {
@@ -149,7 +159,7 @@ public final class Tenure {
             over.countDown();
             lease.relinquishNow();
             // The program's action must not hold up a thread of the session.
-            Thread.ofVirtual().name("leasehold-lock-lost").start(() -> lost.complete(null));
+            Threads.virtual("leasehold-lock-lost").start(() -> lost.complete(null));
         }
     }
 

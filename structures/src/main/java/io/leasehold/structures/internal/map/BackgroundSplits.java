@@ -1,5 +1,6 @@
 package io.leasehold.structures.internal.map;
 
+import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.structures.internal.map.resize.Resizer;
 import io.leasehold.structures.internal.map.state.MapContext;
 import java.lang.System.Logger.Level;
@@ -29,7 +30,7 @@ final class BackgroundSplits implements AutoCloseable {
             return;
         }
         running.acquireUninterruptibly();
-        Thread.ofVirtual().name("leasehold-split").start(() -> {
+        Threads.virtual("leasehold-split").start(() -> {
             try {
                 resizer.split(hash, subtable, context.budget("split"));
             } catch (RuntimeException e) {

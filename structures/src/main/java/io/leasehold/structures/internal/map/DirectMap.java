@@ -6,12 +6,10 @@ import io.leasehold.structures.internal.handle.Pinned;
 import io.leasehold.structures.internal.map.layout.MapRoot;
 import io.leasehold.structures.internal.map.state.MapCodecs;
 import io.leasehold.structures.internal.map.state.MapContext;
-import io.leasehold.structures.internal.memory.Backoff;
-import io.leasehold.structures.internal.memory.Memory;
+import io.leasehold.structures.internal.retry.Pacing;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -40,14 +38,8 @@ public final class DirectMap<K, V> implements MapStore<K, V> {
     }
 
     @Override
-    public LongSupplier clock() {
-        return context().memory().clock();
-    }
-
-    @Override
-    public void backOff(int doublings, long firstNanos, long limitNanos) {
-        Memory memory = context().memory();
-        memory.pause(Backoff.nanos(memory.random(), doublings, firstNanos, limitNanos));
+    public Pacing pacing() {
+        return context().memory();
     }
 
     @Override

@@ -2,11 +2,12 @@ package io.leasehold.structures.internal.map;
 
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.structures.Codec;
+import io.leasehold.structures.internal.handle.Share;
 import io.leasehold.structures.internal.map.KeyLine.Group;
 import io.leasehold.structures.internal.map.KeyLine.State;
 import io.leasehold.structures.internal.map.state.MapCodecs;
-import io.leasehold.structures.internal.memory.Durations;
 import io.leasehold.structures.internal.memory.FormatUpgrade;
+import io.leasehold.structures.internal.retry.Durations;
 import io.leasehold.structures.internal.value.Expected;
 import io.leasehold.structures.internal.value.Stored;
 import java.nio.ByteBuffer;
@@ -31,19 +32,19 @@ public final class HotKeys<K, V> {
     private static final long BACKOFF_MIN_NANOS = 50_000;
     private static final long BACKOFF_MAX_NANOS = 4_000_000;
 
-    private final MapStore<K, V> store;
+    private final Share<MapStore<K, V>> store;
     private final MapCodecs<K, V> codecs;
     private final long lifeNanos;
     private final long waitNanos;
     private final LongSupplier clock;
     private final ConcurrentHashMap<ByteBuffer, KeyLine<V>> lines = new ConcurrentHashMap<>();
 
-    public HotKeys(MapStore<K, V> store) {
+    public HotKeys(Share<MapStore<K, V>> store) {
         this.store = store;
-        codecs = store.codecs();
-        lifeNanos = store.options().timeToLive().toNanos();
-        waitNanos = Math.min(WAIT_NANOS, Durations.nanos(store.options().timeout()) / 4);
-        clock = store.clock();
+        codecs = store.get().codecs();
+        lifeNanos = store.get().options().timeToLive().toNanos();
+        waitNanos = Math.min(WAIT_NANOS, Durations.nanos(store.get().options().timeout()) / 4);
+        clock = store.get().pacing().clock();
     }
 
     /// Applies the functions of a [Remapping] to the entry of `key`, and returns its new value.
@@ -100,7 +101,7 @@ public final class HotKeys<K, V> {
 
         private @Nullable V alone() {
             Remapping<V> remapping = new Remapping<>(codecs.values(), whenPresent, whenAbsent, lifeNanos).at(key);
-            return store.run(operation, key.value(), remapping).result();
+            return store.get().run(operation, key.value(), remapping).result();
         }
 
         /// Runs alone, and tells those who wait what the entry holds.
@@ -110,7 +111,7 @@ public final class HotKeys<K, V> {
                 int losses = line.losses();
                 if (losses > 0) {
                     // Another client is updating the key. Taking turns in streaks lets each commit whole groups.
-                    store.backOff(losses - 1, BACKOFF_MIN_NANOS, BACKOFF_MAX_NANOS);
+                    store.get().pacing().backOff(losses - 1, BACKOFF_MIN_NANOS, BACKOFF_MAX_NANOS);
                 }
                 V result = alone();
                 found = line.isShared() ? stateOf(() -> result) : null;
@@ -169,7 +170,7 @@ public final class HotKeys<K, V> {
                 Change<V> earlier = lifeNanos == 0 ? line.commitOf(base) : null;
                 change = earlier == null ? replace : replace.after(earlier, base);
             }
-            store.run(operation, key.value(), change.at(key));
+            store.get().run(operation, key.value(), change.at(key));
             boolean isCommitted = change.wasPresent() == (base != null);
             if (isCommitted && last != null) {
                 line.noteCommit(new KeyLine.Commit<>(change, last));

@@ -2,14 +2,16 @@ package io.leasehold.structures.internal.map;
 
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NoSuchNameException;
+import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.structures.internal.async.HandleTimer;
 import io.leasehold.structures.internal.handle.Calls;
 import io.leasehold.structures.internal.handle.Handle;
 import io.leasehold.structures.internal.map.state.MapContext;
 import io.leasehold.structures.internal.memory.StaleAccess;
-import io.leasehold.structures.internal.memory.leased.SystemSources;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.lang.ref.WeakReference;
+import java.util.Optional;
 import java.util.concurrent.Future;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -51,14 +53,17 @@ public final class JanitorTimer<K, V> implements AutoCloseable {
     private void tickLater() {
         if (!isClosed) {
             // The ticks of all handles fall on the same instants, so the timer wakes once for them.
-            timer = HandleTimer.after(pauseNanos - Math.floorMod(SystemSources.NANOS.getAsLong(), pauseNanos), this::tick);
+            long delayNanos = pauseNanos - Math.floorMod(context().memory().clock().getAsLong(), pauseNanos);
+            // A handle that the program has dropped must not live on through its timer.
+            WeakReference<JanitorTimer<K, V>> self = new WeakReference<>(this);
+            timer = HandleTimer.after(delayNanos, () -> Optional.ofNullable(self.get()).ifPresent(JanitorTimer::tick));
         }
     }
 
     private void tick() {
         Handle<MapEngine<K, V>> handle = calls.handle();
         if (!handle.equals(gone) && schedule.tick(context())) {
-            Thread.ofVirtual().name("leasehold-janitor-" + context().name()).start(() -> work(handle));
+            Threads.virtual("leasehold-janitor-" + context().name()).start(() -> work(handle));
         } else {
             tickLater();
         }

@@ -4,6 +4,7 @@ import io.leasehold.structures.AccessPath;
 import io.leasehold.structures.internal.handle.CallLink;
 import io.leasehold.structures.internal.handle.Engine;
 import io.leasehold.structures.internal.handle.StructureCalls;
+import io.leasehold.structures.internal.map.layout.MapRoot;
 import io.leasehold.structures.internal.map.resize.Resizer;
 import io.leasehold.structures.internal.map.state.MapContext;
 import io.leasehold.structures.internal.memory.Memory;
@@ -28,7 +29,7 @@ public record MapEngine<K, V>(MapContext<K, V> context, Resizer resizer, CallLin
         }
         byte[] description = StructureCalls.describe(StructureCalls.MAP, context.codecs().keys(), context.codecs().values());
         return of(context, new CallLink(context.memory(), hasNearCache ? AccessPath.ONE_SIDED : path, description,
-                context.options().timeout()));
+                MapRoot.limitOf(context.options())));
     }
 
     private static <K, V> MapEngine<K, V> of(MapContext<K, V> context, CallLink link) {

@@ -1,24 +1,21 @@
 package io.leasehold.structures.internal.map;
 
 import io.leasehold.structures.MapOptions;
+import io.leasehold.structures.internal.handle.Share;
 import io.leasehold.structures.internal.map.state.MapCodecs;
+import io.leasehold.structures.internal.retry.Pacing;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Where a map's entries are: in the memory that the handle changes itself, or behind a replicated log. Thread-safe.
-public interface MapStore<K, V> {
+public interface MapStore<K, V> extends Share.Store {
     MapCodecs<K, V> codecs();
 
     MapOptions options();
 
-    /// Time for backoff and timeouts, in nanoseconds.
-    LongSupplier clock();
-
-    /// Pauses the caller for a random time that doubles from `firstNanos` up to `limitNanos`.
-    void backOff(int doublings, long firstNanos, long limitNanos);
+    Pacing pacing();
 
     @Nullable V get(K key);
 
@@ -40,8 +37,6 @@ public interface MapStore<K, V> {
 
     /// Starts a scan, and returns the source of its groups; an empty one is the last.
     Supplier<List<MapScan.Found<K, V>>> scan();
-
-    void close();
 
     /// The changes of a batch from `from` to before `to`. A batch reuses this object, so that it allocates nothing.
     final class Changes<K, V> {

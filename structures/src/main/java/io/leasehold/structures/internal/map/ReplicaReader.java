@@ -3,21 +3,20 @@ package io.leasehold.structures.internal.map;
 import com.google.common.base.Throwables;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.lease.LeaseException;
-import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.Session;
+import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.structures.AccessPath;
 import io.leasehold.structures.MapOptions;
 import io.leasehold.structures.internal.replicated.ClusterClient;
-import io.leasehold.structures.internal.replicated.Deadline;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
 import io.leasehold.structures.internal.replicated.protocol.Edit;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.replicated.protocol.Place;
 import io.leasehold.structures.internal.replicated.protocol.Request;
 import io.leasehold.structures.internal.replicated.protocol.Row;
+import io.leasehold.structures.internal.retry.Deadline;
 import java.lang.System.Logger.Level;
 import java.lang.foreign.MemorySegment;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -72,7 +71,7 @@ public final class ReplicaReader {
         this.options = options;
         this.path = path;
         this.isOneSided = isOneSided;
-        clock = client.clock();
+        clock = client.pacing().clock();
     }
 
     /// Applies `oneSided` to the leader's copy if it can, and `throughLog` otherwise.
@@ -177,8 +176,8 @@ public final class ReplicaReader {
                         source.set(null);
                     }
                 }
-                if (deadline.remainingNanos() <= 0) {
-                    throw NodeUnavailableException.of(what + ": no copy could be read until the timeout; try again", null);
+                if (deadline.isOver()) {
+                    throw deadline.unavailable("no copy could be read", null);
                 }
             }
         };
@@ -203,10 +202,10 @@ public final class ReplicaReader {
     /// @return `null` if the leader's copy cannot be opened
     private @Nullable View renew(Deadline deadline) {
         try {
-            Uninterruptibles.getUninterruptibly(startRenewal(), Duration.ofNanos(deadline.remainingNanos()));
+            Uninterruptibles.getUninterruptibly(startRenewal(), deadline.remaining());
             return view;
         } catch (TimeoutException e) {
-            throw NodeUnavailableException.of(what + ": no leader with a majority responded until the timeout; try again", e);
+            throw deadline.unavailable("no leader with a majority responded", e);
         } catch (ExecutionException e) {
             Throwables.throwIfUnchecked(Objects.requireNonNull(e.getCause()));
             throw new IllegalStateException(e);
@@ -216,7 +215,7 @@ public final class ReplicaReader {
     private synchronized CompletableFuture<Void> startRenewal() {
         client.requireOpen();
         if (renewal == null || renewal.isDone()) {
-            renewal = CompletableFuture.runAsync(this::askLeader, Thread::startVirtualThread);
+            renewal = CompletableFuture.runAsync(this::askLeader, Threads.virtual("leasehold-authority")::start);
         }
         return renewal;
     }
@@ -242,7 +241,8 @@ public final class ReplicaReader {
         try {
             Session session = client.peers().link(reply.node()).session();
             boolean isSame = known != null && known.session.equals(session) && known.heap.equals(authority.heap());
-            ReplicaTable table = known != null && isSame ? known.table : ReplicaTable.open(session, authority.heap(), options, path);
+            ReplicaTable table = known != null && isSame ? known.table
+                    : ReplicaTable.open(session, authority.heap(), options, path, client.pacing());
             replace(new View(session, authority.heap(), table, authority.term(), untilNanos, originMicros));
         } catch (LeaseException | IllegalStateException e) {
             LOG.log(Level.DEBUG, () -> what + ": the leader's copy could not be opened", e);
@@ -263,7 +263,7 @@ public final class ReplicaReader {
         view = isClosed ? null : next;
         if (dropped != null && (isClosed || next == null || !next.table.equals(dropped.table))) {
             // Its node may be silent.
-            Thread.ofVirtual().name("leasehold-detach").start(dropped.table::close);
+            Threads.virtual("leasehold-detach").start(dropped.table::close);
         }
     }
 

@@ -16,6 +16,7 @@ import io.leasehold.structures.internal.map.state.MapCodecs;
 import io.leasehold.structures.internal.map.state.MapContext;
 import io.leasehold.structures.internal.memory.leased.LeaseTerms;
 import io.leasehold.structures.internal.memory.leased.LeasedMemory;
+import io.leasehold.structures.internal.retry.Pacing;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
@@ -36,29 +37,30 @@ public final class ReplicaTable implements AutoCloseable {
     /// `null` at a client.
     private final @Nullable ResidentRows resident;
 
-    private ReplicaTable(Session session, RemoteHeap heap, MapOptions options, AccessPath path, OptionalInt seed) {
+    private ReplicaTable(Session session, RemoteHeap heap, MapOptions options, AccessPath path, OptionalInt seed, Pacing pacing) {
         resident = seed.isEmpty() ? null : new ResidentRows(
                 () -> heap.in(session.successor(Duration.ZERO)).caller().orElse(null) instanceof ResidentCaller caller ? caller : null);
-        handle = Handle.open(heap.name(), new Origin(session, heap, Protection.STRUCTURE, LeaseTerms.DEFAULT), options.timeout(),
+        handle = Handle.open(heap.name(), new Origin(session, heap, Protection.STRUCTURE, LeaseTerms.DEFAULT, pacing),
+                MapRoot.limitOf(options),
                 memory -> MapEngine.of(MapContext.open(heap.name(), memory, options, Codec.BYTES, MapCodecs.ROWS, 0, seed), path));
     }
 
     /// Creates a table.
     ///
     /// @param seed of the hash. All copies of a structure have the same, so a scan can go on in any of them.
-    public static ReplicaTable create(Session session, String heap, int seed) {
+    public static ReplicaTable create(Session session, String heap, int seed, Pacing pacing) {
         RemoteHeap created = session.openHeap(heap, MapRoot.bytes(MapRoot.ROOT_DEPTH_MAX));
-        return new ReplicaTable(session, created, APPLIER, AccessPath.ONE_SIDED, OptionalInt.of(seed));
+        return new ReplicaTable(session, created, APPLIER, AccessPath.ONE_SIDED, OptionalInt.of(seed), pacing);
     }
 
     /// Opens a table to read it.
-    static ReplicaTable open(Session session, String heap, MapOptions options, AccessPath path) {
+    static ReplicaTable open(Session session, String heap, MapOptions options, AccessPath path, Pacing pacing) {
         // A cache that does not ask the node would miss the handle's own writes, which go through the log.
         NearCache cache = options.nearCache() instanceof NearCache.Within within ? NearCache.validated(within.maxEntries())
                 : options.nearCache();
         RemoteHeap opened = session.openHeap(heap);
         return new ReplicaTable(session, opened, options.withProtection(Protection.STRUCTURE).withNearCache(cache),
-                path == AccessPath.AUTOMATIC && !opened.prefersCalls() ? AccessPath.ONE_SIDED : path, OptionalInt.empty());
+                path == AccessPath.AUTOMATIC && !opened.prefersCalls() ? AccessPath.ONE_SIDED : path, OptionalInt.empty(), pacing);
     }
 
     public byte @Nullable [] get(byte[] key) {

@@ -4,30 +4,27 @@ import com.google.common.hash.Hashing;
 import io.leasehold.structures.AccessPath;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.MapOptions;
-import io.leasehold.structures.internal.handle.StructureCalls;
 import io.leasehold.structures.internal.map.state.MapCodecs;
-import io.leasehold.structures.internal.memory.Backoff;
-import io.leasehold.structures.internal.memory.RetryBudget;
 import io.leasehold.structures.internal.replicated.ClusterClient;
-import io.leasehold.structures.internal.replicated.Deadline;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
 import io.leasehold.structures.internal.replicated.protocol.Edit;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.replicated.protocol.Place;
 import io.leasehold.structures.internal.replicated.protocol.Row;
 import io.leasehold.structures.internal.replicated.protocol.Structure;
+import io.leasehold.structures.internal.retry.Deadline;
+import io.leasehold.structures.internal.retry.Pacing;
+import io.leasehold.structures.internal.retry.RetryBudget;
+import io.leasehold.structures.internal.value.ArrayCodec;
 import io.leasehold.structures.internal.value.Stored;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
-import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.IntFunction;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -128,7 +125,7 @@ public final class ReplicatedMap<K, V> implements MapStore<K, V> {
 
     private static <T> byte[] encode(String role, Codec<T> codec, T value, int limit) {
         Edit.checkLength(role, codec.encodedBytes(value), limit);
-        return StructureCalls.encode(codec, value);
+        return ArrayCodec.encode(codec, value);
     }
 
     private Partition partitionOf(byte[] key) {
@@ -147,13 +144,8 @@ public final class ReplicatedMap<K, V> implements MapStore<K, V> {
     }
 
     @Override
-    public LongSupplier clock() {
-        return client.clock();
-    }
-
-    @Override
-    public void backOff(int doublings, long firstNanos, long limitNanos) {
-        LockSupport.parkNanos(Backoff.nanos(client.random(), doublings, firstNanos, limitNanos));
+    public Pacing pacing() {
+        return client.pacing();
     }
 
     @Override
@@ -194,7 +186,7 @@ public final class ReplicatedMap<K, V> implements MapStore<K, V> {
     }
 
     private void runAll(Partition partition, List<Step> steps, Deadline deadline) {
-        RetryBudget budget = null;
+        RetryBudget budget = new RetryBudget(deadline);
         List<Step> open = steps;
         for (int losses = 0;; losses++) {
             decide(partition, open.stream().filter(step -> step.edit == null).toList());
@@ -203,9 +195,8 @@ public final class ReplicatedMap<K, V> implements MapStore<K, V> {
             if (open.isEmpty()) {
                 return;
             }
-            budget = budget != null ? budget : new RetryBudget(clock(), deadline.what(), Duration.ofNanos(deadline.remainingNanos()));
             budget.lostRace();
-            backOff(losses, BACKOFF_MIN_NANOS, BACKOFF_MAX_NANOS);
+            pacing().backOff(losses, BACKOFF_MIN_NANOS, BACKOFF_MAX_NANOS);
         }
     }
 
@@ -226,7 +217,9 @@ public final class ReplicatedMap<K, V> implements MapStore<K, V> {
         while (done < steps.size()) {
             List<Edit> some = Operation.firstBatch(edits.subList(done, edits.size()), edit -> edit.key().length + edit.value().length);
             RuntimeException failure = null;
-            Answer.Edited edited = client.run(partition.place, new Operation.Edits(some), Answer.Edited.class, deadline);
+            // Lost races and the caller's function may have used the time up, and are no reason to leave a proposal in doubt.
+            Answer.Edited edited = client.run(partition.place, new Operation.Edits(some), Answer.Edited.class,
+                    deadline.leaving(ClusterClient.ATTEMPT_NANOS));
             for (Answer.Outcome outcome : edited.outcomes()) {
                 try {
                     steps.get(done++).take(outcome);

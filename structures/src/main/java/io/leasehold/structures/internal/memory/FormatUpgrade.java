@@ -1,7 +1,8 @@
 package io.leasehold.structures.internal.memory;
 
 import io.leasehold.lease.OutcomeUnknownException;
-import java.time.Duration;
+import io.leasehold.structures.internal.retry.RetryBudget;
+import io.leasehold.structures.internal.retry.TimeLimit;
 
 /// Moves a structure to its next format when it first needs that. Until then 0.1.0 clients can open it. Thread-safe.
 public final class FormatUpgrade {
@@ -12,11 +13,11 @@ public final class FormatUpgrade {
 
     private final long from;
     private final long to;
-    private final Duration timeout;
+    private final TimeLimit timeout;
     private volatile boolean isDone;
 
     /// @param from the root's first word in the format of 0.1.0
-    public FormatUpgrade(long from, long to, Duration timeout) {
+    public FormatUpgrade(long from, long to, TimeLimit timeout) {
         this.from = from;
         this.to = to;
         this.timeout = timeout;
@@ -43,7 +44,7 @@ public final class FormatUpgrade {
     }
 
     private void swap(Memory memory) {
-        RetryBudget budget = new RetryBudget(memory.clock(), "upgrading the format", timeout);
+        RetryBudget budget = timeout.budget(memory, "upgrading the format");
         try (Access access = memory.access()) {
             while (true) {
                 try {

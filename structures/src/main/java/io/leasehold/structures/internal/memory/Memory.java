@@ -1,16 +1,16 @@
 package io.leasehold.structures.internal.memory;
 
 import io.leasehold.lease.HeapKind;
+import io.leasehold.structures.internal.retry.Pacing;
 import java.time.Duration;
 import java.util.function.LongSupplier;
-import java.util.random.RandomGenerator;
 
 /// What a structure needs of remote memory: one-sided operations, blocks, and exclusive ranges. The real ones stand on leases
 /// (`LeasedMemory` on one node, `SpreadMemory` on several); tests have one that runs in this JVM under a seed.
 ///
 /// An *address* is a `long` of 48 bits, `node:10 | offset:38`; a *block number* is an address without its low 6 bits, so a block
 /// number has 42 bits and blocks are aligned to 64. Address 0 is never allocated.
-public interface Memory extends AutoCloseable {
+public interface Memory extends Pacing, AutoCloseable {
     /// Alignment and granule of blocks, in bytes.
     int GRANULE = 64;
     /// See [#rootNear].
@@ -148,17 +148,8 @@ public interface Memory extends AutoCloseable {
     /// @throws io.leasehold.lease.LeaseConflictException if others held it for all of `patience`
     Exclusive exclusive(long address, long lengthBytes, Duration patience);
 
-    /// Time for back-off and deadlines, in nanoseconds.
-    LongSupplier clock();
-
     /// The node's clock, in nanoseconds, as this client knows it: about the same for all clients, and only differences count.
     LongSupplier nodeClock();
-
-    /// Randomness for back-off and choices; thread-safe.
-    RandomGenerator random();
-
-    /// Pauses the caller for about `nanos`, for back-off; a simulation lets others run instead.
-    void pause(long nanos);
 
     /// Gives back all blocks and leases that are held.
     @Override

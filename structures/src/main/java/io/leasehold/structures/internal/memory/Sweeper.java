@@ -7,7 +7,9 @@ public interface Sweeper {
     /// Comes before the sweep waits for the structure's writers, and only reads.
     ///
     /// @return whether it has found work that justifies a sweep by itself
-    boolean prepare();
+    default boolean prepare() {
+        return false;
+    }
 
     /// Adds to `live` each block that the structure refers to from before the call until after it.
     ///

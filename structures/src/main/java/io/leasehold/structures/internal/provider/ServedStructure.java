@@ -5,8 +5,8 @@ import io.leasehold.lease.internal.resident.GrowingBuffer;
 import io.leasehold.lease.internal.resident.ResidentMemory;
 import io.leasehold.structures.internal.handle.Service;
 import io.leasehold.structures.internal.handle.StructureCalls;
-import io.leasehold.structures.internal.map.MapService;
-import io.leasehold.structures.internal.queue.QueueService;
+import io.leasehold.structures.internal.inventory.StructureTypes;
+import io.leasehold.structures.internal.type.HeapType;
 import java.lang.System.Logger.Level;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
@@ -32,11 +32,10 @@ final class ServedStructure {
         }
         ByteBuffer copy = ByteBuffer.allocate(described.remaining()).put(described.duplicate()).flip();
         try {
-            service = switch (described.get()) {
-                case StructureCalls.MAP -> new MapService(memory, StructureCalls.getName(described), StructureCalls.getName(described));
-                case StructureCalls.QUEUE -> new QueueService(memory, StructureCalls.getName(described));
-                default -> throw new Declined("the description is of no kind of structure");
-            };
+            byte code = described.get();
+            service = StructureTypes.ALL.stream().filter(HeapType.class::isInstance)
+                    .flatMap(type -> ((HeapType) type).serve(code, described, memory).stream()).findFirst()
+                    .orElseThrow(() -> new Declined("the description is of no kind of structure"));
             // A client could append anything, and so keep the others from matching it.
             description = copy.limit(copy.limit() - described.remaining());
             return true;

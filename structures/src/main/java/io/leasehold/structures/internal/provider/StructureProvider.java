@@ -4,7 +4,9 @@ import io.leasehold.lease.internal.resident.Resident;
 import io.leasehold.lease.internal.resident.ResidentMemory;
 import io.leasehold.lease.internal.resident.ResidentProvider;
 import io.leasehold.structures.internal.handle.StructureCalls;
+import io.leasehold.structures.internal.map.MapType;
 import io.leasehold.structures.internal.memory.Memory;
+import io.leasehold.structures.internal.memory.leased.SpreadMemory;
 import java.util.concurrent.atomic.AtomicLong;
 
 /// Serves [StructureCalls] at a node. Thread-safe.
@@ -32,5 +34,12 @@ public final class StructureProvider implements ResidentProvider {
     public Resident attach(ResidentMemory memory) {
         ServedStructure structure = new ServedStructure(memory);
         return () -> new ServedClient(structure, handles, keptBytes);
+    }
+
+    /// A 0.1.0 client would try to create a map itself, which it cannot do in a root from which the directory can move.
+    @Override
+    public boolean isUnfinished(long rootBytes, long firstWord) {
+        long trailerBytes = rootBytes - MapType.TYPE.newRootBytes();
+        return firstWord == 0 && (trailerBytes == 0 || trailerBytes == SpreadMemory.EPOCHS_BYTES);
     }
 }

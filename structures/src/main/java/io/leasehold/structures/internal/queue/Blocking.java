@@ -4,10 +4,10 @@ import com.google.common.collect.Comparators;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.structures.internal.async.Waiters;
 import io.leasehold.structures.internal.handle.Calls;
-import io.leasehold.structures.internal.handle.Outage;
-import io.leasehold.structures.internal.memory.Backoff;
-import io.leasehold.structures.internal.memory.Durations;
 import io.leasehold.structures.internal.memory.leased.HeapMemory;
+import io.leasehold.structures.internal.retry.Backoff;
+import io.leasehold.structures.internal.retry.Durations;
+import io.leasehold.structures.internal.retry.Retry;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
@@ -101,7 +101,7 @@ public final class Blocking {
             } catch (NodeUnavailableException e) {
                 long nowNanos = clock.getAsLong();
                 long sinceNanos = Objects.requireNonNullElse(outageNanos.compareAndExchange(null, nowNanos), nowNanos);
-                if (!Outage.isCauseOf(e) || waiters == null || nowNanos - beginNanos >= timeoutNanos
+                if (!Retry.isOutage(e) || waiters == null || nowNanos - beginNanos >= timeoutNanos
                         || nowNanos - sinceNanos >= outageNanosMax) {
                     throw e;
                 }

@@ -2,15 +2,14 @@ package io.leasehold.structures.internal.queue;
 
 import io.leasehold.structures.internal.handle.Calls;
 import io.leasehold.structures.internal.handle.Handle;
-import io.leasehold.structures.internal.memory.RetryBudget;
 import io.leasehold.structures.internal.queue.layout.ElementPlace;
 import io.leasehold.structures.internal.queue.layout.QueueShape;
 import io.leasehold.structures.internal.queue.layout.QueueSlot;
+import io.leasehold.structures.internal.retry.Pacing;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /// A queue whose handle changes the slots in remote memory itself, or has the node do the same by calls. Thread-safe.
@@ -29,13 +28,8 @@ public final class DirectQueue<E> implements QueueStore<E> {
     }
 
     @Override
-    public LongSupplier clock() {
-        return calls.handle().engine().memory().clock();
-    }
-
-    @Override
-    public RetryBudget budget(String operation) {
-        return calls.handle().engine().scan().budget(operation);
+    public Pacing pacing() {
+        return calls.handle().engine().memory();
     }
 
     @Override

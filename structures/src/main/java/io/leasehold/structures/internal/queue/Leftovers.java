@@ -2,12 +2,13 @@ package io.leasehold.structures.internal.queue;
 
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.structures.internal.memory.Access;
-import io.leasehold.structures.internal.memory.RetryBudget;
 import io.leasehold.structures.internal.memory.StaleAccess;
 import io.leasehold.structures.internal.queue.layout.ElementPlace;
 import io.leasehold.structures.internal.queue.layout.QueueShape;
 import io.leasehold.structures.internal.queue.layout.QueueSlot;
 import io.leasehold.structures.internal.queue.layout.SlotPage;
+import io.leasehold.structures.internal.retry.RetryBudget;
+import io.leasehold.structures.internal.retry.TimeLimit;
 import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.Map;
@@ -56,14 +57,14 @@ final class Leftovers {
     /// has passed; then about one round trip for each segment that has such elements. None if another thread is searching.
     ///
     /// @return one for the caller to try, or `null`
-    @Nullable ElementPlace pollDue(long released, long timeoutNanos) {
+    @Nullable ElementPlace pollDue(long released, TimeLimit timeout) {
         if (!lock.tryLock()) {
             return null;
         }
         try {
             long now = segments.memory.clock().getAsLong();
             if (due.isEmpty() && (released != releasedThen || now - searchedNanos >= visibilityNanos / 4)) {
-                search(timeoutNanos);
+                search(timeout);
                 releasedThen = released;
                 searchedNanos = now;
             }
@@ -73,8 +74,8 @@ final class Leftovers {
         }
     }
 
-    private void search(long timeoutNanos) {
-        RetryBudget budget = new RetryBudget(segments.memory.clock(), "search for elements to hand out again", timeoutNanos);
+    private void search(TimeLimit timeout) {
+        RetryBudget budget = timeout.budget(segments.memory, "search for elements to hand out again");
         try (Access access = segments.memory.access()) {
             while (true) {
                 try {
@@ -82,7 +83,7 @@ final class Leftovers {
                     searchFromFirst(access);
                     return;
                 } catch (StaleAccess | OutcomeUnknownException e) {
-                    budget.restart(segments.memory, e);
+                    budget.restart(e);
                     access.restart();
                 }
             }

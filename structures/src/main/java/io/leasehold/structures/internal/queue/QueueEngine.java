@@ -14,7 +14,7 @@ import io.leasehold.structures.internal.queue.layout.ElementPlace;
 import io.leasehold.structures.internal.queue.layout.QueueRoot;
 import io.leasehold.structures.internal.queue.layout.QueueShape;
 import io.leasehold.structures.internal.queue.layout.RunBlocks;
-import java.time.Duration;
+import io.leasehold.structures.internal.retry.TimeLimit;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -25,7 +25,7 @@ public final class QueueEngine<E> implements Engine<QueueEngine<E>> {
     private final Segments segments;
     private final RunBlocks<E> blocks;
     private final FormatUpgrade upgrade;
-    private final Duration timeout;
+    private final TimeLimit timeout;
     private final @Nullable Room room;
     private final QueueTail tail;
     private final QueueHead<E> head;
@@ -33,16 +33,16 @@ public final class QueueEngine<E> implements Engine<QueueEngine<E>> {
     private final CallLink link;
     private final QueueCalls<E> calls;
 
-    private QueueEngine(Segments segments, RunBlocks<E> blocks, FormatUpgrade upgrade, CallLink link, Duration timeout) {
+    private QueueEngine(Segments segments, RunBlocks<E> blocks, FormatUpgrade upgrade, CallLink link, TimeLimit timeout) {
         this.link = link;
         this.segments = segments;
         this.blocks = blocks;
         this.upgrade = upgrade;
         this.timeout = timeout;
         room = segments.shape.isBounded() ? new Room(segments) : null;
-        tail = new QueueTail(segments, room, timeout.toNanos());
-        head = new QueueHead<>(segments, blocks, timeout.toNanos());
-        scan = new QueueScan<>(segments, blocks, timeout.toNanos());
+        tail = new QueueTail(segments, room, timeout);
+        head = new QueueHead<>(segments, blocks, timeout);
+        scan = new QueueScan<>(segments, blocks, timeout);
         calls = new QueueCalls<>(link, blocks.codec(), segments, tail, head);
     }
 
@@ -51,16 +51,17 @@ public final class QueueEngine<E> implements Engine<QueueEngine<E>> {
     /// @param isStrict whether a queue that exists must have been created with `options`
     public static <E> QueueEngine<E> open(Memory memory, String name, Codec<E> codec, QueueOptions options, AccessPath path,
             boolean isStrict) {
+        TimeLimit timeout = QueueRoot.limitOf(options);
         QueueShape asked = QueueShape.of(options, codec);
-        QueueShape shape = QueueRoot.open(memory, name, asked, options.timeout());
+        QueueShape shape = QueueRoot.open(memory, name, asked, timeout);
         if (isStrict) {
             shape.requireSame(name, asked);
         } else {
             shape.requireCodec(name, codec.name());
         }
-        CallLink link = new CallLink(memory, path, StructureCalls.describe(StructureCalls.QUEUE, codec), options.timeout());
+        CallLink link = new CallLink(memory, path, StructureCalls.describe(StructureCalls.QUEUE, codec), timeout);
         return new QueueEngine<>(new Segments(memory, shape), new RunBlocks<>(codec, shape.codecId()),
-                new FormatUpgrade(QueueShape.FORMAT, QueueShape.UPGRADED_FORMAT, options.timeout()), link, options.timeout());
+                new FormatUpgrade(QueueShape.FORMAT, QueueShape.UPGRADED_FORMAT, timeout), link, timeout);
     }
 
     @Override

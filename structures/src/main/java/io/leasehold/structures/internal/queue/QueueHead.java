@@ -3,7 +3,6 @@ package io.leasehold.structures.internal.queue;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.structures.internal.memory.Access;
 import io.leasehold.structures.internal.memory.Memory;
-import io.leasehold.structures.internal.memory.RetryBudget;
 import io.leasehold.structures.internal.memory.StaleAccess;
 import io.leasehold.structures.internal.queue.layout.ElementPlace;
 import io.leasehold.structures.internal.queue.layout.QueueShape;
@@ -11,6 +10,9 @@ import io.leasehold.structures.internal.queue.layout.QueueSlot;
 import io.leasehold.structures.internal.queue.layout.RunBlocks;
 import io.leasehold.structures.internal.queue.layout.SegmentLayout;
 import io.leasehold.structures.internal.queue.layout.SlotPage;
+import io.leasehold.structures.internal.retry.Durations;
+import io.leasehold.structures.internal.retry.RetryBudget;
+import io.leasehold.structures.internal.retry.TimeLimit;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.HashMap;
@@ -39,7 +41,7 @@ public final class QueueHead<E> {
     private final Memory memory;
     private final RunBlocks<E> blocks;
     private final Turns turns;
-    private final long timeoutNanos;
+    private final TimeLimit timeout;
     private final ReentrantLock lock = new ReentrantLock();
     private volatile Cursor cursor = Cursor.UNKNOWN;
     private volatile long released;
@@ -67,12 +69,12 @@ public final class QueueHead<E> {
         }
     }
 
-    public QueueHead(Segments segments, RunBlocks<E> blocks, long timeoutNanos) {
+    public QueueHead(Segments segments, RunBlocks<E> blocks, TimeLimit timeout) {
         this.segments = segments;
         this.blocks = blocks;
-        this.timeoutNanos = timeoutNanos;
+        this.timeout = timeout;
         memory = segments.memory;
-        turns = new Turns(segments, QueueShape.TAKING_AT, timeoutNanos);
+        turns = new Turns(segments, QueueShape.TAKING_AT, Durations.nanos(timeout.length()));
     }
 
     void continueFrom(QueueHead<E> previous) {
@@ -116,7 +118,7 @@ public final class QueueHead<E> {
     public boolean take(int most, List<Taken<E>> harvest) {
         memory.requireWritable();
         // The wait for the lock counts towards the timeout.
-        RetryBudget budget = new RetryBudget(memory.clock(), "taking an element", timeoutNanos);
+        RetryBudget budget = timeout.budget(memory, "taking an element");
         lock.lock();
         try {
             Operation operation = new Operation(Math.min(most, TAKE_MAX), harvest, budget);
@@ -126,14 +128,14 @@ public final class QueueHead<E> {
             return harvest.isEmpty() && operation.take();
         } finally {
             lock.unlock();
-            segments.recycle(timeoutNanos);
+            segments.recycle(timeout);
         }
     }
 
     /// Claims an element that has come back, if one is known.
     void takeDue(List<Taken<E>> harvest) {
         memory.requireWritable();
-        RetryBudget budget = new RetryBudget(memory.clock(), "taking an element", timeoutNanos);
+        RetryBudget budget = timeout.budget(memory, "taking an element");
         lock.lock();
         try {
             new Operation(1, harvest, budget).takeDue();
@@ -172,14 +174,14 @@ public final class QueueHead<E> {
 
         /// Takes an element that came back, if there is one.
         void takeDue() {
-            ElementPlace place = segments.leftovers.pollDue(released, timeoutNanos);
+            ElementPlace place = segments.leftovers.pollDue(released, timeout);
             while (place != null) {
                 taking.claimAgain(place);
                 if (!harvest.isEmpty()) {
                     return;
                 }
                 budget.lostRace();
-                place = segments.leftovers.pollDue(released, timeoutNanos);
+                place = segments.leftovers.pollDue(released, timeout);
             }
         }
 
@@ -193,7 +195,7 @@ public final class QueueHead<E> {
                     } catch (StaleAccess e) {
                         at = Cursor.UNKNOWN;
                         if (harvest.isEmpty()) {
-                            budget.restart(memory, e);
+                            budget.restart(e);
                         }
                         access.restart();
                     }

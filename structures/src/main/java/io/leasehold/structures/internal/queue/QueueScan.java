@@ -6,7 +6,6 @@ import io.leasehold.lease.OutOfBoundsException;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.structures.internal.memory.Access;
 import io.leasehold.structures.internal.memory.Memory;
-import io.leasehold.structures.internal.memory.RetryBudget;
 import io.leasehold.structures.internal.memory.StaleAccess;
 import io.leasehold.structures.internal.queue.layout.ElementPlace;
 import io.leasehold.structures.internal.queue.layout.QueueShape;
@@ -14,6 +13,8 @@ import io.leasehold.structures.internal.queue.layout.QueueSlot;
 import io.leasehold.structures.internal.queue.layout.RunBlocks;
 import io.leasehold.structures.internal.queue.layout.SegmentLayout;
 import io.leasehold.structures.internal.queue.layout.SlotPage;
+import io.leasehold.structures.internal.retry.RetryBudget;
+import io.leasehold.structures.internal.retry.TimeLimit;
 import io.leasehold.structures.internal.value.Stored;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -32,18 +33,18 @@ public final class QueueScan<E> {
     private final SegmentLayout layout;
     private final Memory memory;
     private final RunBlocks<E> blocks;
-    private final long timeoutNanos;
+    private final TimeLimit timeout;
 
-    public QueueScan(Segments segments, RunBlocks<E> blocks, long timeoutNanos) {
+    public QueueScan(Segments segments, RunBlocks<E> blocks, TimeLimit timeout) {
         this.segments = segments;
         this.blocks = blocks;
-        this.timeoutNanos = timeoutNanos;
+        this.timeout = timeout;
         layout = segments.layout;
         memory = segments.memory;
     }
 
     public RetryBudget budget(String operation) {
-        return new RetryBudget(memory.clock(), operation, timeoutNanos);
+        return timeout.budget(memory, operation);
     }
 
     /// Before all elements that wait; one round trip.
@@ -83,7 +84,7 @@ public final class QueueScan<E> {
                     return look.at(access, budget);
                 } catch (StaleAccess | OutOfBoundsException e) {
                     // Out of bounds: a block was recycled before its lease was granted (Protection.BLOCK).
-                    budget.restart(memory, e);
+                    budget.restart(e);
                     access.restart();
                 }
             }
@@ -281,10 +282,10 @@ public final class QueueScan<E> {
                     return isMade;
                 } catch (OutcomeUnknownException e) {
                     lost = e;
-                    budget.restart(memory, e);
+                    budget.restart(e);
                     access.restart();
                 } catch (StaleAccess e) {
-                    budget.restart(memory, e);
+                    budget.restart(e);
                     access.restart();
                 }
             }

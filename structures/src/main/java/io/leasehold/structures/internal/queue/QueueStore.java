@@ -1,25 +1,21 @@
 package io.leasehold.structures.internal.queue;
 
-import io.leasehold.structures.internal.memory.RetryBudget;
+import io.leasehold.structures.internal.handle.Share;
 import io.leasehold.structures.internal.queue.layout.QueueShape;
+import io.leasehold.structures.internal.retry.Pacing;
 import io.leasehold.structures.internal.value.Stored;
 import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /// Where a queue's elements are: in the memory that the handle changes itself, or behind a replicated log. Thread-safe.
 ///
 /// A method with `waits` fails soon at an unreachable node unless that is true, because its caller waits itself.
-public interface QueueStore<E> {
+public interface QueueStore<E> extends Share.Store {
     QueueShape shape();
 
-    /// Time for timeouts, in nanoseconds.
-    LongSupplier clock();
-
-    /// Starts the timeout of an operation that may have to try again.
-    RetryBudget budget(String operation);
+    Pacing pacing();
 
     /// Returns a new line for the callers that wait for an element.
     Blocking consumers();
@@ -50,8 +46,6 @@ public interface QueueStore<E> {
     ///
     /// @param withClaimed whether it also meets the elements that consumers have received and not acknowledged
     Cursor<E> cursor(boolean withClaimed);
-
-    void close();
 
     /// Takes elements for one call, and settles those that it has claimed. Not thread-safe.
     interface Taker<E> {

@@ -6,14 +6,14 @@ import io.leasehold.lease.HeapKind;
 import io.leasehold.structures.internal.memory.Access;
 import io.leasehold.structures.internal.memory.LiveBlocks;
 import io.leasehold.structures.internal.memory.Memory;
-import io.leasehold.structures.internal.memory.RetryBudget;
 import io.leasehold.structures.internal.memory.StaleAccess;
 import io.leasehold.structures.internal.memory.Sweeper;
 import io.leasehold.structures.internal.queue.layout.QueueShape;
 import io.leasehold.structures.internal.queue.layout.QueueSlot;
 import io.leasehold.structures.internal.queue.layout.SegmentLayout;
 import io.leasehold.structures.internal.queue.layout.SlotPage;
-import java.time.Duration;
+import io.leasehold.structures.internal.retry.RetryBudget;
+import io.leasehold.structures.internal.retry.TimeLimit;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
@@ -32,12 +32,12 @@ final class QueueSweeper implements Sweeper {
 
     private final Segments segments;
     private final Memory memory;
-    private final Duration timeout;
+    private final TimeLimit timeout;
     /// By segment.
     private final Map<Long, BitSet> spent = new HashMap<>();
     private boolean hasLongRun;
 
-    QueueSweeper(Segments segments, Duration timeout) {
+    QueueSweeper(Segments segments, TimeLimit timeout) {
         this.segments = segments;
         this.timeout = timeout;
         memory = segments.memory;
@@ -97,7 +97,7 @@ final class QueueSweeper implements Sweeper {
 
     /// Visits the segments from `first` to the one that was the tail when the walk began, and its successor, since `tail` may lag.
     private void forEachSegment(BiConsumer<Access, SlotPage> visit) {
-        RetryBudget budget = new RetryBudget(memory.clock(), "sweeping a queue", timeout);
+        RetryBudget budget = timeout.budget(memory, "sweeping a queue");
         long tail = 0;
         long next = 0;
         while (true) {
@@ -110,9 +110,9 @@ final class QueueSweeper implements Sweeper {
                 if (next == 0 || SegmentLayout.distance(tail, segment) > 0) {
                     return;
                 }
-                budget = new RetryBudget(memory.clock(), "sweeping a queue", timeout);
+                budget = timeout.budget(memory, "sweeping a queue");
             } catch (StaleAccess e) {
-                budget.restart(memory, e);
+                budget.restart(e);
             }
         }
     }

@@ -5,12 +5,14 @@ import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.structures.internal.memory.Access;
 import io.leasehold.structures.internal.memory.Memory;
-import io.leasehold.structures.internal.memory.RetryBudget;
 import io.leasehold.structures.internal.memory.StaleAccess;
 import io.leasehold.structures.internal.queue.layout.QueueShape;
 import io.leasehold.structures.internal.queue.layout.QueueSlot;
 import io.leasehold.structures.internal.queue.layout.SegmentLayout;
 import io.leasehold.structures.internal.queue.layout.SlotPage;
+import io.leasehold.structures.internal.retry.Durations;
+import io.leasehold.structures.internal.retry.RetryBudget;
+import io.leasehold.structures.internal.retry.TimeLimit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -36,7 +38,7 @@ public final class QueueTail {
     private final Memory memory;
     private final @Nullable Room room;
     private final Turns turns;
-    private final long timeoutNanos;
+    private final TimeLimit timeout;
     private final ReentrantLock lock = new ReentrantLock();
     private volatile Cursor cursor = Cursor.UNKNOWN;
 
@@ -50,13 +52,13 @@ public final class QueueTail {
     }
 
     /// @param room what a bounded queue has left; `null` for an unbounded one
-    public QueueTail(Segments segments, @Nullable Room room, long timeoutNanos) {
+    public QueueTail(Segments segments, @Nullable Room room, TimeLimit timeout) {
         this.segments = segments;
         this.room = room;
-        this.timeoutNanos = timeoutNanos;
+        this.timeout = timeout;
         layout = segments.layout;
         memory = segments.memory;
-        turns = new Turns(segments, QueueShape.PUTTING_AT, timeoutNanos);
+        turns = new Turns(segments, QueueShape.PUTTING_AT, Durations.nanos(timeout.length()));
     }
 
     void continueFrom(QueueTail previous) {
@@ -75,13 +77,13 @@ public final class QueueTail {
     /// @throws OutcomeUnknownException if it cannot be known whether the next ones that are not in the queue are in it
     public boolean put(Outgoing<?> elements) {
         // The wait for the lock counts towards the timeout.
-        RetryBudget budget = new RetryBudget(memory.clock(), "putting an element", timeoutNanos);
+        RetryBudget budget = timeout.budget(memory, "putting an element");
         lock.lock();
         try {
             return new Putting(elements, budget).put();
         } finally {
             lock.unlock();
-            segments.recycle(timeoutNanos);
+            segments.recycle(timeout);
         }
     }
 
@@ -108,7 +110,7 @@ public final class QueueTail {
                     } catch (StaleAccess e) {
                         at = Cursor.UNKNOWN;
                         if (elements.left() > 0) {
-                            budget.restart(memory, e);
+                            budget.restart(e);
                         }
                         access.restart();
                     }
@@ -217,7 +219,7 @@ public final class QueueTail {
 
         /// Asks until there is an answer, as long as the segment at the cursor is there.
         private boolean findOut(Access access, OutcomeUnknownException lost, BooleanSupplier question) {
-            RetryBudget attempts = new RetryBudget(memory.clock(), "finding out about lost answers", timeoutNanos);
+            RetryBudget attempts = timeout.budget(memory, "finding out about lost answers");
             while (true) {
                 try {
                     access.restart();
@@ -226,7 +228,7 @@ public final class QueueTail {
                     }
                     return question.getAsBoolean();
                 } catch (StaleAccess | OutcomeUnknownException e) {
-                    attempts.restart(memory, lost);
+                    attempts.restart(lost);
                 } catch (LeaseException | IllegalStateException e) {
                     lost.addSuppressed(e);
                     break;

@@ -3,12 +3,12 @@ package io.leasehold.structures.internal.queue;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.structures.internal.memory.Access;
-import io.leasehold.structures.internal.memory.RetryBudget;
 import io.leasehold.structures.internal.memory.StaleAccess;
 import io.leasehold.structures.internal.queue.layout.ElementPlace;
 import io.leasehold.structures.internal.queue.layout.QueueSlot;
 import io.leasehold.structures.internal.queue.layout.SegmentLayout;
 import io.leasehold.structures.internal.queue.layout.SlotPage;
+import io.leasehold.structures.internal.retry.RetryBudget;
 
 /// Removes one element from the midst of a queue whose consumers take several together by a CAS of the first one's slot, and look at
 /// the others only before that. For one thread.
@@ -62,7 +62,7 @@ final class Removal {
                     return hold == taken;
                 } catch (StaleAccess | OutcomeUnknownException e) {
                     lost = e instanceof OutcomeUnknownException unknown ? unknown : lost;
-                    budget.restart(segments.memory, e);
+                    budget.restart(e);
                     access.restart();
                 }
             }
@@ -84,7 +84,7 @@ final class Removal {
                 }
                 if (QueueSlot.isLeft(hold)) {
                     // Others remove here as well: the pauses decide.
-                    budget.restart(segments.memory, new StaleAccess("another client has marked the same element", null));
+                    budget.restart(new StaleAccess("another client has marked the same element", null));
                 }
             } else if (QueueSlot.isLeft(hold)) {
                 budget.lostRace();

@@ -2,11 +2,7 @@ package io.leasehold.structures.internal.queue;
 
 import com.google.common.base.Preconditions;
 import io.leasehold.structures.Codec;
-import io.leasehold.structures.DeliveryMode;
 import io.leasehold.structures.QueueOptions;
-import io.leasehold.structures.internal.handle.StructureCalls;
-import io.leasehold.structures.internal.memory.Durations;
-import io.leasehold.structures.internal.memory.RetryBudget;
 import io.leasehold.structures.internal.queue.layout.QueueShape;
 import io.leasehold.structures.internal.replicated.ClusterClient;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
@@ -15,6 +11,9 @@ import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.replicated.protocol.Place;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
 import io.leasehold.structures.internal.replicated.protocol.Structure;
+import io.leasehold.structures.internal.retry.Durations;
+import io.leasehold.structures.internal.retry.Pacing;
+import io.leasehold.structures.internal.value.ArrayCodec;
 import io.leasehold.structures.internal.value.Stored;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
@@ -25,9 +24,7 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.NoSuchElementException;
 import java.util.Objects;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -50,7 +47,7 @@ public final class ReplicatedQueue<E> implements QueueStore<E> {
                 ? QueueOptions.bounded(bounded.capacity()).withSlotsPerSegment(options.slotsPerSegment())
                         .withVisibility(options.visibility())
                 : bounded.acknowledged(Duration.of(spec.visibilityMicros(), ChronoUnit.MICROS)), codec);
-        if (isStrict && !spec.equals(specOf(spec.name(), options, codec))) {
+        if (isStrict) {
             shape.requireSame(spec.name(), QueueShape.of(options, codec));
         }
         this.client = client;
@@ -60,35 +57,24 @@ public final class ReplicatedQueue<E> implements QueueStore<E> {
         what = " of queue '" + spec.name() + "'";
     }
 
-    /// What a new queue with these options is.
-    public static Spec specOf(String name, QueueOptions options, Codec<?> codec) {
-        return new Spec(Spec.Kind.QUEUE, name, List.of(codec.name()), options.capacity(),
-                options.delivery() == DeliveryMode.ACKNOWLEDGED ? TimeUnit.MICROSECONDS.convert(options.visibility()) : 0);
-    }
-
     @Override
     public QueueShape shape() {
         return shape;
     }
 
     @Override
-    public LongSupplier clock() {
-        return client.clock();
-    }
-
-    @Override
-    public RetryBudget budget(String operation) {
-        return new RetryBudget(clock(), operation + what, timeout);
+    public Pacing pacing() {
+        return client.pacing();
     }
 
     @Override
     public Blocking consumers() {
-        return Blocking.parking(clock(), () -> client.await(place, false), Long.MAX_VALUE);
+        return Blocking.parking(pacing().clock(), () -> client.await(place, false), Long.MAX_VALUE);
     }
 
     @Override
     public Blocking producers() {
-        return Blocking.parking(clock(), () -> client.await(place, true), Durations.nanos(timeout));
+        return Blocking.parking(pacing().clock(), () -> client.await(place, true), Durations.nanos(timeout));
     }
 
     private long number(String name, Operation operation, boolean waits) {
@@ -106,7 +92,7 @@ public final class ReplicatedQueue<E> implements QueueStore<E> {
         // A command that puts only some has met the end of the queue or of the memory, and the next one tells which.
         while (put > 0 && published.get() < elements.size()) {
             List<byte[]> some = Operation.firstBatch(elements.subList(published.get(), elements.size()), codec::encodedBytes).stream()
-                    .map(element -> StructureCalls.encode(codec, element)).toList();
+                    .map(element -> ArrayCodec.encode(codec, element)).toList();
             put = (int) number("put", new Operation.Put(some), waits);
             published.addAndGet(put);
         }

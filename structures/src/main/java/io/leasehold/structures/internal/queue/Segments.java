@@ -5,13 +5,14 @@ import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.structures.internal.events.StructureEvents;
 import io.leasehold.structures.internal.memory.Access;
 import io.leasehold.structures.internal.memory.Memory;
-import io.leasehold.structures.internal.memory.RetryBudget;
 import io.leasehold.structures.internal.memory.StaleAccess;
 import io.leasehold.structures.internal.queue.layout.ElementPlace;
 import io.leasehold.structures.internal.queue.layout.QueueShape;
 import io.leasehold.structures.internal.queue.layout.QueueSlot;
 import io.leasehold.structures.internal.queue.layout.SegmentLayout;
 import io.leasehold.structures.internal.queue.layout.SlotPage;
+import io.leasehold.structures.internal.retry.RetryBudget;
+import io.leasehold.structures.internal.retry.TimeLimit;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.concurrent.atomic.AtomicLong;
@@ -228,21 +229,21 @@ public final class Segments {
     /// at it.
     ///
     /// A failure is logged, not thrown: whoever calls this has an element in hand.
-    void recycle(long timeoutNanos) {
+    void recycle(TimeLimit timeout) {
         boolean isRetryDue = blockedSince != NEVER && memory.clock().getAsLong() - blockedSince >= shape.visibilityNanos() / 4;
         if (!isDue && !isRetryDue || !recycling.tryLock()) {
             return;
         }
         isDue = false;
         blockedSince = NEVER;
-        RetryBudget budget = new RetryBudget(memory.clock(), "recycling of segments", timeoutNanos);
+        RetryBudget budget = timeout.budget(memory, "recycling of segments");
         try (Access access = memory.access()) {
             boolean more = true;
             while (more) {
                 try {
                     more = recycleFirst(access);
                 } catch (StaleAccess e) {
-                    budget.restart(memory, e);
+                    budget.restart(e);
                     access.restart();
                 }
             }

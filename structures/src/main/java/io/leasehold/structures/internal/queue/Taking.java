@@ -5,7 +5,6 @@ import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.OutOfBoundsException;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.structures.internal.memory.Access;
-import io.leasehold.structures.internal.memory.RetryBudget;
 import io.leasehold.structures.internal.memory.StaleAccess;
 import io.leasehold.structures.internal.queue.layout.ElementPlace;
 import io.leasehold.structures.internal.queue.layout.QueueShape;
@@ -13,6 +12,7 @@ import io.leasehold.structures.internal.queue.layout.QueueSlot;
 import io.leasehold.structures.internal.queue.layout.RunBlocks;
 import io.leasehold.structures.internal.queue.layout.SegmentLayout;
 import io.leasehold.structures.internal.queue.layout.SlotPage;
+import io.leasehold.structures.internal.retry.RetryBudget;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -151,7 +151,7 @@ final class Taking<E> {
     /// @throws OutcomeUnknownException if elements may have been taken, and cannot be read
     private @Nullable SlotPage postAgain(Access access, int start, int end, OutcomeUnknownException lost) {
         while (true) {
-            budget.restart(segments.memory, lost);
+            budget.restart(lost);
             try {
                 access.restart();
                 if (!segments.holds(access, segment)) {
@@ -240,7 +240,7 @@ final class Taking<E> {
                     }
                     return;
                 } catch (StaleAccess | OutcomeUnknownException | OutOfBoundsException e) {
-                    budget.restart(segments.memory, e);
+                    budget.restart(e);
                     access.restart();
                 }
             }

@@ -6,15 +6,17 @@ import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.Session;
+import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.structures.ObjectOperationException;
-import io.leasehold.structures.internal.memory.Durations;
-import io.leasehold.structures.internal.memory.leased.SystemSources;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
 import io.leasehold.structures.internal.replicated.protocol.Command;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.replicated.protocol.Place;
 import io.leasehold.structures.internal.replicated.protocol.Request;
 import io.leasehold.structures.internal.replicated.protocol.Response;
+import io.leasehold.structures.internal.retry.Deadline;
+import io.leasehold.structures.internal.retry.Pacing;
+import io.leasehold.structures.internal.retry.TimeLimit;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.Deque;
@@ -25,18 +27,21 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.Semaphore;
-import java.util.function.LongSupplier;
+import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 
 /// Runs operations at the leaders of a durable cluster, each exactly once unless it fails in doubt. Thread-safe.
 public final class ClusterClient {
+    /// A node that takes longer is probably paused or cut off, and another one leads by then. It grows with each timeout.
+    public static final long ATTEMPT_NANOS = TimeUnit.MILLISECONDS.toNanos(1500);
+
     /// The most commands that a handle has in flight. Each lane costs its groups one kept answer.
     private static final int LANES_MAX = 256;
     private static final Duration AWAIT_TIMEOUT = Duration.ofMillis(2500);
 
     private final Peers peers;
-    private final Duration timeout;
-    private final LongSupplier clock;
+    private final TimeLimit timeout;
+    private final Pacing pacing;
     private final RandomGenerator random;
     private final Semaphore lanesLeft = new Semaphore(LANES_MAX);
     private final Deque<Lane> idle = new ConcurrentLinkedDeque<>();
@@ -62,25 +67,24 @@ public final class ClusterClient {
     }
 
     /// @param random must differ between clients, since it names their lanes
-    public ClusterClient(Peers peers, Duration timeout, LongSupplier clock, RandomGenerator random) {
+    public ClusterClient(Peers peers, TimeLimit timeout, Pacing pacing, RandomGenerator random) {
         this.peers = peers;
         this.timeout = timeout;
-        this.clock = clock;
+        this.pacing = pacing;
         this.random = random;
     }
 
     /// A client of the cluster that a program's session leads to.
-    public static ClusterClient of(Session session, Duration timeout) {
-        return new ClusterClient(new Peers(Peers.Seeds.of(session), SystemSources.NANOS), timeout, SystemSources.NANOS,
-                new SecureRandom());
+    public static ClusterClient of(Session session, TimeLimit timeout, Pacing pacing) {
+        return new ClusterClient(new Peers(Peers.Seeds.of(session), pacing.clock()), timeout, pacing, new SecureRandom());
     }
 
     public Peers peers() {
         return peers;
     }
 
-    public LongSupplier clock() {
-        return clock;
+    public Pacing pacing() {
+        return pacing;
     }
 
     public RandomGenerator random() {
@@ -90,7 +94,7 @@ public final class ClusterClient {
     /// Starts the timeout of an operation.
     public Deadline begin(String what) {
         requireOpen();
-        return new Deadline(what, clock, clock.getAsLong(), Durations.nanos(timeout), true);
+        return timeout.start(pacing, what);
     }
 
     public void requireOpen() {
@@ -115,9 +119,8 @@ public final class ClusterClient {
             Request.Body query = new Request.Propose(Command.repeatable(place.slot(), operation));
             return expect(ask(place.group(), query, deadline).response().answer(), expected, deadline);
         }
-        if (!Uninterruptibles.tryAcquireUninterruptibly(lanesLeft, Duration.ofNanos(deadline.remainingNanos()))) {
-            throw NodeUnavailableException.of(deadline.what() + " waited for the handle's other operations until its timeout, and had no"
-                    + " effect; try again", null);
+        if (!Uninterruptibles.tryAcquireUninterruptibly(lanesLeft, deadline.remaining())) {
+            throw deadline.unavailable("it has waited for the handle's other operations", null);
         }
         Lane lane = Objects.requireNonNullElseGet(idle.pollFirst(), () -> new Lane(new UUID(random.nextLong(), random.nextLong())));
         try {
@@ -158,7 +161,7 @@ public final class ClusterClient {
     }
 
     private LeaderSearch search(int group, boolean changes, Deadline deadline) {
-        return new LeaderSearch(peers, group, contact(group).leader, changes, deadline, random);
+        return new LeaderSearch(peers, group, contact(group).leader, changes, deadline);
     }
 
     private Reply send(int group, LeaderSearch search, Request.Body body) {
@@ -191,7 +194,7 @@ public final class ClusterClient {
     public CompletableFuture<?> await(Place place, boolean forRoom) {
         CompletableFuture<?> over = new CompletableFuture<>();
         byte[] request = new Request(peers.cluster(), place.group(), new Request.Await(place.slot(), forRoom)).encode();
-        Thread.ofVirtual().name("leasehold-await").start(() -> {
+        Threads.virtual("leasehold-await").start(() -> {
             try {
                 int leader = contact(place.group()).leader;
                 Answer answer;

@@ -1,14 +1,13 @@
 package io.leasehold.structures.internal.replicated;
 
-import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.OutcomeUnknownException;
-import io.leasehold.structures.internal.memory.Backoff;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
 import io.leasehold.structures.internal.replicated.protocol.Place;
 import io.leasehold.structures.internal.replicated.protocol.Request;
 import io.leasehold.structures.internal.replicated.protocol.Response;
+import io.leasehold.structures.internal.retry.Deadline;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
@@ -19,8 +18,6 @@ import org.jspecify.annotations.Nullable;
 
 /// One request on its way to a group's leader, through fail-overs. Not thread-safe.
 final class LeaderSearch {
-    /// A node that takes longer is probably paused or cut off, and another one leads by then. It grows with each timeout.
-    private static final long ATTEMPT_NANOS = TimeUnit.MILLISECONDS.toNanos(1500);
     /// An attempt has so much longer for each byte: 10 MB a second.
     private static final long NANOS_PER_BYTE = 100;
     private static final long PAUSE_MIN_NANOS = 2_000_000;
@@ -36,7 +33,7 @@ final class LeaderSearch {
     private final RandomGenerator random;
     private final boolean changes;
     private final Set<Integer> tried = new HashSet<>();
-    private long attemptNanos = ATTEMPT_NANOS;
+    private long attemptNanos = ClusterClient.ATTEMPT_NANOS;
     private int node;
     private int rounds;
     private boolean isInDoubt;
@@ -46,12 +43,12 @@ final class LeaderSearch {
 
     /// @param leader the node to ask first, or -1
     /// @param changes whether the request may change anything
-    LeaderSearch(Peers peers, int group, int leader, boolean changes, Deadline deadline, RandomGenerator random) {
+    LeaderSearch(Peers peers, int group, int leader, boolean changes, Deadline deadline) {
         this.peers = peers;
         this.group = group;
         this.changes = changes;
         this.deadline = deadline;
-        this.random = random;
+        random = deadline.pacing().random();
         node = leader >= 0 ? leader : next(-1);
     }
 
@@ -98,11 +95,9 @@ final class LeaderSearch {
     }
 
     private int next(int hint) {
-        if (deadline.remainingNanos() <= 0 || (!deadline.waits() && !isInDoubt && deadline.elapsedNanos() > IMPATIENT_NANOS)) {
-            String detail = suspension != null ? suspension
-                    : "no leader with a majority responded in " + deadline.elapsedNanos() / 1_000_000 + " ms (" + obstacle + ")";
-            throw isInDoubt ? inDoubt(detail, null)
-                    : NodeUnavailableException.of(deadline.what() + ": " + detail + "; the operation had no effect, so try again", null);
+        if (deadline.isOver() || (!deadline.waits() && !isInDoubt && deadline.elapsedNanos() > IMPATIENT_NANOS)) {
+            String detail = suspension != null ? suspension : "no leader with a majority responded (" + obstacle + ")";
+            throw isInDoubt ? inDoubt(detail, null) : deadline.unavailable(detail, null);
         }
         if (hint >= 0 && !tried.contains(hint) && peers.holders(group).contains(hint)) {
             return hint;
@@ -116,12 +111,13 @@ final class LeaderSearch {
             List<Integer> members = peers.holders(Place.CATALOGUE.group());
             peers.describe(members.get(random.nextInt(members.size())), DESCRIBE_TIMEOUT).ifPresent(status -> peers.adopt(status.layout()));
         }
-        Uninterruptibles.sleepUninterruptibly(Duration.ofNanos(Backoff.nanos(random, rounds - 1, PAUSE_MIN_NANOS, PAUSE_MAX_NANOS)));
+        deadline.pacing().backOff(rounds - 1, PAUSE_MIN_NANOS, PAUSE_MAX_NANOS);
         tried.clear();
         return next(-1);
     }
 
     OutcomeUnknownException inDoubt(String detail, @Nullable Throwable cause) {
-        return OutcomeUnknownException.of(deadline.what() + " was sent and may take effect, but " + detail, cause);
+        String limit = deadline.isOver() && !deadline.setting().isEmpty() ? "; " + deadline.setting() + " has passed" : "";
+        return OutcomeUnknownException.of(deadline.what() + " was sent and may take effect, but " + detail + limit, cause);
     }
 }

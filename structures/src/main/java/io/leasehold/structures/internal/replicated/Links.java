@@ -5,6 +5,7 @@ import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.call.Caller;
+import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.structures.internal.replicated.protocol.Request;
 import java.time.Duration;
 import java.util.List;
@@ -73,7 +74,8 @@ public final class Links {
 
     private Attempt start(int node, @Nullable Attempt last) {
         int route = last == null || !last.link.isCompletedExceptionally() ? 0 : last.route + 1;
-        return new Attempt(CompletableFuture.supplyAsync(() -> connect(node, route), Thread::startVirtualThread), route, clock.getAsLong());
+        return new Attempt(CompletableFuture.supplyAsync(() -> connect(node, route), Threads.virtual("leasehold-link")::start), route,
+                clock.getAsLong());
     }
 
     private Link connect(int node, int route) {

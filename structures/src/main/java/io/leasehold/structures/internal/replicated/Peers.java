@@ -7,6 +7,7 @@ import io.leasehold.lease.LeaseExpiredException;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.Session;
+import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
 import io.leasehold.structures.internal.replicated.protocol.Layout;
 import io.leasehold.structures.internal.replicated.protocol.Place;
@@ -152,7 +153,7 @@ public final class Peers {
     /// The members that respond, and lack the type with this signature.
     public List<Integer> lacking(List<String> type) {
         Map<Integer, CompletableFuture<Optional<Answer.Support>>> asked = Maps.toMap(holders(Place.CATALOGUE.group()),
-                node -> CompletableFuture.supplyAsync(() -> support(node, DESCRIBE_TIMEOUT), Thread::startVirtualThread));
+                node -> CompletableFuture.supplyAsync(() -> support(node, DESCRIBE_TIMEOUT), Threads.virtual("leasehold-peers")::start));
         return List.copyOf(Maps.filterValues(asked, support -> support.join().filter(said -> !said.types().contains(type)).isPresent())
                 .keySet());
     }
@@ -160,7 +161,7 @@ public final class Peers {
     /// Asks several nodes at once, as [#describe] does.
     public Map<Integer, Optional<Answer.Status>> describeAll(List<Integer> nodes) {
         Map<Integer, CompletableFuture<Optional<Answer.Status>>> asked = Maps.toMap(nodes,
-                node -> CompletableFuture.supplyAsync(() -> describe(node, DESCRIBE_TIMEOUT), Thread::startVirtualThread));
+                node -> CompletableFuture.supplyAsync(() -> describe(node, DESCRIBE_TIMEOUT), Threads.virtual("leasehold-peers")::start));
         return Map.copyOf(Maps.transformValues(asked, CompletableFuture::join));
     }
 }

@@ -5,6 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasehold.lease.LeaseExpiredException;
 import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.structures.internal.retry.SystemSources;
+import io.leasehold.structures.internal.retry.TimeLimit;
+import java.time.Duration;
+import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
@@ -13,7 +17,8 @@ final class NodesTest {
     private static final long TIMEOUT_NANOS = 10_000_000_000L;
 
     private final AtomicLong nanos = new AtomicLong();
-    private final Nodes nodes = new Nodes(null, TIMEOUT_NANOS, nanos::get);
+    private final Nodes nodes = new Nodes(null, TimeLimit.fixed(Duration.ofNanos(TIMEOUT_NANOS)),
+            new SystemSources(nanos::get, new Random(0)));
 
     /// Runs a step whose first `failures` attempts each outlast the timeout, and returns the number of attempts.
     private int attempts(int failures) {

@@ -3,8 +3,14 @@ package io.leasehold.structures.internal.async;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.structures.internal.retry.SystemSources;
+import io.leasehold.structures.internal.retry.TimeLimit;
+import io.leasehold.testkit.Await;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CountDownLatch;
@@ -12,6 +18,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -46,7 +53,8 @@ final class AsyncWorkersTest {
     void anAttemptEndsAtItsDeadlineWithNull() {
         AtomicInteger attempts = new AtomicInteger();
         // By this clock each attempt takes a millisecond, and nothing else any time.
-        try (AsyncWorkers workers = new AsyncWorkers("test", () -> TimeUnit.MILLISECONDS.toNanos(attempts.get()))) {
+        try (AsyncWorkers workers = new AsyncWorkers("test", TimeLimit.DEFAULT,
+                new SystemSources(() -> TimeUnit.MILLISECONDS.toNanos(attempts.get()), new Random(0)))) {
             CompletableFuture<Integer> none = workers.attempt(() -> {
                 attempts.incrementAndGet();
                 return null;
@@ -137,7 +145,7 @@ final class AsyncWorkersTest {
     }
 
     private static AsyncWorkers workers() {
-        return new AsyncWorkers("test", System::nanoTime);
+        return new AsyncWorkers("test", TimeLimit.fixed(Duration.ofMinutes(1)), SystemSources.PACING);
     }
 
     private static void await(CountDownLatch latch) {
@@ -146,5 +154,35 @@ final class AsyncWorkersTest {
         } catch (InterruptedException e) {
             throw new AssertionError(e);
         }
+    }
+
+    @Test
+    void anOperationThatGetsNoTurnEndsByTheTimeout_andNeverRuns() {
+        CountDownLatch end = new CountDownLatch(1);
+        AtomicInteger runs = new AtomicInteger();
+        try (AsyncWorkers workers = new AsyncWorkers("test", new TimeLimit(Duration.ofMillis(1), "its.timeout"), SystemSources.PACING)) {
+            List<CompletableFuture<Integer>> busy = Stream.generate(() -> workers.<Integer>run(() -> {
+                await(end);
+                return 0;
+            })).limit(AsyncWorkers.THREADS_MAX).toList();
+            assertThatThrownBy(workers.run(runs::incrementAndGet)::join).hasCauseInstanceOf(NodeUnavailableException.class)
+                    .hasMessageContainingAll("no effect", "its.timeout", "other operations");
+            end.countDown();
+            busy.forEach(CompletableFuture::join);
+            assertThat(workers.run(runs::incrementAndGet).join()).isOne();
+        }
+    }
+
+    @Test
+    void closeDoesNotWaitForCallbacks() {
+        CountDownLatch end = new CountDownLatch(1);
+        AsyncWorkers workers = workers();
+        Waiters waiters = new Waiters(CompletableFuture::new);
+        CompletableFuture<Object> waiting = workers.attempt(() -> null, Long.MAX_VALUE, null, _ -> { }, waiters);
+        waiting.whenComplete((_, _) -> await(end));
+        Await.until(Duration.ofSeconds(20), "it waits", () -> !waiters.isEmpty());
+        workers.close();
+        assertThat(waiting).isCompletedExceptionally();
+        end.countDown();
     }
 }

@@ -12,6 +12,8 @@ import io.leasehold.structures.internal.map.ReplicaReader;
 import io.leasehold.structures.internal.replicated.ClusterClient;
 import io.leasehold.structures.internal.replicated.Peers;
 import io.leasehold.structures.internal.replicated.protocol.Place;
+import io.leasehold.structures.internal.retry.SystemSources;
+import io.leasehold.structures.internal.retry.TimeLimit;
 import io.leasehold.testkit.Await;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -43,7 +45,8 @@ final class DeposedLeaderTest {
     private static Supplier<String> readerOn(Nodes nodes, LongSupplier clock) {
         Peers peers = new Peers(Peers.Seeds.of(nodes.connect(Nodes.TCP.withTimeouts(Nodes.TCP.connectTimeout(), Nodes.HANG)).session()),
                 System::nanoTime);
-        ReplicaReader reader = new ReplicaReader(new ClusterClient(peers, Nodes.HANG, clock, new Random(0)), new Place(1, 0),
+        ReplicaReader reader = new ReplicaReader(new ClusterClient(peers, TimeLimit.fixed(Nodes.HANG),
+                new SystemSources(clock, new Random(0)), new Random(0)), new Place(1, 0),
                 "map", MapOptions.defaults(), AccessPath.ONE_SIDED, true);
         RemoteHashMap<String, String> fallback = open(nodes);
         byte[] key = KEY.getBytes(UTF_8);

@@ -16,6 +16,7 @@ import io.leasehold.lease.internal.protocol.CallFrame.Request;
 import io.leasehold.lease.internal.protocol.MalformedMessageException;
 import io.leasehold.lease.internal.time.SystemClock;
 import io.leasehold.rdma.RdmaException;
+import io.leasehold.rdma.internal.shared.Threads;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.Objects;
@@ -143,7 +144,7 @@ public final class CallChannel {
     private void enqueue(ClientCall call) {
         queued.add(call);
         if (!running.get() && running.compareAndSet(false, true)) {
-            Thread.ofVirtual().name("leasehold-calls").start(this::run);
+            Threads.virtual("leasehold-calls").start(this::run);
         } else {
             advance();
         }

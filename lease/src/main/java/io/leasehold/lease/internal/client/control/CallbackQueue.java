@@ -1,5 +1,6 @@
 package io.leasehold.lease.internal.client.control;
 
+import io.leasehold.rdma.internal.shared.Threads;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -38,7 +39,7 @@ public final class CallbackQueue {
     /// in this JVM, or that serve all sessions, as the timer.
     public void runApart() {
         if (size.get() > 0 && starting.compareAndSet(false, true)) {
-            Thread.ofVirtual().name("leasehold-callbacks").start(() -> {
+            Threads.virtual("leasehold-callbacks").start(() -> {
                 starting.set(false);
                 run();
             });

@@ -1,7 +1,8 @@
 package io.leasehold.lease.internal.client.control;
 
+import io.leasehold.rdma.internal.shared.Threads;
 import java.util.concurrent.Future;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
 /// The timer threads of a process, shared by all sessions. They end when they have been idle for a second. What they run must not
@@ -12,19 +13,10 @@ import java.util.concurrent.TimeUnit;
 /// does not hear.
 public final class SessionTimer {
     private static final System.Logger LOG = System.getLogger(SessionTimer.class.getName());
-    private static final ScheduledThreadPoolExecutor TASKS = start("leasehold-session-timer");
-    private static final ScheduledThreadPoolExecutor BEATS = start("leasehold-session-beats");
+    private static final ScheduledExecutorService TASKS = Threads.timer("leasehold-session-timer");
+    private static final ScheduledExecutorService BEATS = Threads.timer("leasehold-session-beats");
 
     private SessionTimer() {
-    }
-
-    private static ScheduledThreadPoolExecutor start(String name) {
-        ScheduledThreadPoolExecutor executor = new ScheduledThreadPoolExecutor(1,
-                task -> Thread.ofPlatform().daemon().name(name).unstarted(task));
-        executor.setKeepAliveTime(1, TimeUnit.SECONDS);
-        executor.allowCoreThreadTimeOut(true);
-        executor.setRemoveOnCancelPolicy(true);
-        return executor;
     }
 
     /// Runs `task` once, `delayNanos` from now.

@@ -86,6 +86,17 @@ public final class ChainPath {
         callbacks.run();
     }
 
+    /// As [#submit(WorkChain)], for a chain that no thread waits for.
+    public void submit(WorkChain chain, Runnable onEnd) {
+        chain.startNanos = SystemClock.NANOS.getAsLong();
+        chain.onEnd = () -> {
+            chain.onEnd = null;
+            chain.startNanos = 0;
+            onEnd.run();
+        };
+        submit(chain);
+    }
+
     private void postLater(WorkChain chain) {
         if (!backlog.add(chain, state)) {
             end(chain, faultOfRest());

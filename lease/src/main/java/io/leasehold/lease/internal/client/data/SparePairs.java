@@ -6,6 +6,7 @@ import io.leasehold.lease.internal.client.control.SessionState;
 import io.leasehold.lease.internal.time.SystemClock;
 import io.leasehold.rdma.QueuePair;
 import io.leasehold.rdma.QueuePairState;
+import io.leasehold.rdma.internal.shared.Threads;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -127,7 +128,7 @@ public final class SparePairs {
                     spares[index] = null;
                     connecting[index] = true;
                     int of = index;
-                    Thread.ofVirtual().name("leasehold-reconnect-" + index).start(() -> connect(of, broken));
+                    Threads.virtual("leasehold-reconnect-" + index).start(() -> connect(of, broken));
                 }
             }
         } finally {

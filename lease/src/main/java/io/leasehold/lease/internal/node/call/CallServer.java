@@ -6,6 +6,7 @@ import io.leasehold.lease.internal.call.Wakeup;
 import io.leasehold.lease.internal.protocol.MalformedMessageException;
 import io.leasehold.rdma.Link;
 import io.leasehold.rdma.RdmaException;
+import io.leasehold.rdma.internal.shared.Threads;
 import java.lang.System.Logger.Level;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -41,7 +42,7 @@ final class CallServer implements Executor {
 
     /// Starts the thread, which owns the connection from now on, and runs `onEnd` after it has closed it.
     void start(CallDispatcher dispatcher, Runnable onEnd) {
-        Thread.ofVirtual().name("leasehold-node-calls").start(() -> {
+        Threads.virtual("leasehold-node-calls").start(() -> {
             try (connection) {
                 serve(dispatcher);
             } catch (RuntimeException e) {

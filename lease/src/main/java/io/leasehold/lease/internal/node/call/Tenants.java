@@ -24,7 +24,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.ServiceLoader;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
@@ -49,8 +48,7 @@ public final class Tenants {
     private record Engine(Residence residence, ResidentMemory memory, Resident resident, Set<Tenancy> tenancies) {
     }
 
-    private final @Nullable ResidentProvider provider =
-            ServiceLoader.load(ResidentProvider.class, ResidentProvider.class.getClassLoader()).findFirst().orElse(null);
+    private final @Nullable ResidentProvider provider = ResidentProvider.load();
     private final NodeOptions options;
     private final long epoch;
     private final NodeFabric fabric;

@@ -6,6 +6,7 @@ import io.leasehold.lease.call.Call;
 import io.leasehold.lease.call.CallProvider;
 import io.leasehold.lease.internal.protocol.AwaitChange;
 import io.leasehold.lease.internal.time.SystemClock;
+import io.leasehold.rdma.internal.shared.Threads;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -89,7 +90,7 @@ public final class WordWatcher implements CallProvider {
             wait.response.whenComplete((_, _) -> waits.remove(id));
             arrivals.release();
             if (id == 1) {
-                Thread.ofPlatform().daemon().name("leasehold-node-watcher").start(this::run);
+                Threads.daemon("leasehold-node-watcher").start(this::run);
             }
         }
         return wait.response;

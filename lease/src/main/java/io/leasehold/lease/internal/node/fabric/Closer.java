@@ -1,6 +1,7 @@
 package io.leasehold.lease.internal.node.fabric;
 
 import io.leasehold.lease.internal.time.SystemClock;
+import io.leasehold.rdma.internal.shared.Threads;
 import java.lang.System.Logger.Level;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
@@ -23,7 +24,7 @@ public final class Closer {
         } finally {
             lock.unlock();
         }
-        Thread.ofVirtual().name("leasehold-node-close").start(() -> {
+        Threads.virtual("leasehold-node-close").start(() -> {
             try {
                 leaving.close();
             } catch (Exception e) {

@@ -7,9 +7,9 @@ import io.leasehold.lease.AccessPolicy.Kind;
 import io.leasehold.lease.AccessPolicy.Target;
 import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.LeaseMode;
+import io.leasehold.lease.internal.names.ReservedNames;
 import io.leasehold.lease.internal.node.memory.Allocation;
 import io.leasehold.lease.internal.protocol.AccessBits;
-import io.leasehold.lease.internal.protocol.ControlCodec;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
 import io.leasehold.lease.internal.protocol.RefusedException;
 import java.util.Comparator;
@@ -94,7 +94,7 @@ public final class Permissions {
     }
 
     private static boolean isCatalogueEntry(Target target) {
-        return target.kind() == Kind.NAMED && target.name().startsWith(ControlCodec.CATALOGUE_PREFIX);
+        return target.kind() == Kind.NAMED && target.name().startsWith(ReservedNames.CATALOGUE_PREFIX);
     }
 
     private void check(NodeSession session, Target target, Set<AccessRight> rights) throws RefusedException {

@@ -2,7 +2,7 @@ package io.leasehold.lease.internal.node.memory;
 
 import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.HeapKind;
-import io.leasehold.lease.internal.protocol.ControlCodec;
+import io.leasehold.lease.internal.names.ReservedNames;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -156,7 +156,7 @@ public final class Allocation extends Interval {
     }
 
     public boolean isCatalogueEntry() {
-        return target.kind() == AccessPolicy.Kind.NAMED && target.name().startsWith(ControlCodec.CATALOGUE_PREFIX);
+        return target.kind() == AccessPolicy.Kind.NAMED && target.name().startsWith(ReservedNames.CATALOGUE_PREFIX);
     }
 
     /// Whether the control thread has to learn that a lease has just left, because memory may become free.

@@ -181,7 +181,16 @@ public final class NodeMemory {
 
     /// Reads the first word of an allocation on which no lease lives, so that no device can be changing it.
     public long firstWord(Allocation allocation) {
-        return memory.get(ValueLayout.JAVA_LONG_UNALIGNED, allocation.offset());
+        return word(allocation, 0);
+    }
+
+    public long word(Allocation allocation, int offset) {
+        return memory.get(ValueLayout.JAVA_LONG_UNALIGNED, allocation.offset() + offset);
+    }
+
+    /// Only for memory that no client has leased yet.
+    public void setFirstWord(Allocation allocation, long word) {
+        memory.set(ValueLayout.JAVA_LONG_UNALIGNED, allocation.offset(), word);
     }
 
     public boolean hasFreed() {

@@ -3,6 +3,7 @@ package io.leasehold.lease.internal.node.stream;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.lease.internal.node.call.Tenant;
 import io.leasehold.rdma.Yielding;
+import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.rdma.internal.stream.ByteStream;
 import java.io.Closeable;
 import java.io.IOException;
@@ -55,7 +56,7 @@ final class StreamLoop {
         busyNanos = clock.getAsLong();
         socketBusyNanos = busyNanos;
         shrunkNanos = busyNanos;
-        thread = Thread.ofPlatform().name(name).daemon().start(this::run);
+        thread = Threads.daemon(name).start(this::run);
     }
 
     /// Takes over a stream, and returns what closes it without waiting.

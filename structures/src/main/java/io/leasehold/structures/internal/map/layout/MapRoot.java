@@ -6,8 +6,9 @@ import io.leasehold.structures.MapOptions;
 import io.leasehold.structures.internal.memory.Access;
 import io.leasehold.structures.internal.memory.Exclusive;
 import io.leasehold.structures.internal.memory.Memory;
-import io.leasehold.structures.internal.memory.RetryBudget;
 import io.leasehold.structures.internal.memory.StaleAccess;
+import io.leasehold.structures.internal.retry.RetryBudget;
+import io.leasehold.structures.internal.retry.TimeLimit;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -77,6 +78,10 @@ public record MapRoot(long address, int seed, SubtableShape shape, int rootDepth
         return ENTRIES_OFFSET + ((long) Long.BYTES << maxDepth);
     }
 
+    public static TimeLimit limitOf(MapOptions options) {
+        return new TimeLimit(options.timeout(), "MapOptions.timeout");
+    }
+
     /// Opens the map in `memory`, making it first if there is none.
     ///
     /// @throws IllegalArgumentException if it has other codecs, or is no map
@@ -90,7 +95,7 @@ public record MapRoot(long address, int seed, SubtableShape shape, int rootDepth
             OptionalInt seed) {
         checkName(keyCodec);
         checkName(valueCodec);
-        RetryBudget budget = new RetryBudget(memory.clock(), "opening of a map", options.timeout());
+        RetryBudget budget = limitOf(options).budget(memory, "opening of a map");
         try (Access access = memory.access()) {
             if (magic(memory, access, budget) == 0) {
                 create(memory, options, keyCodec, valueCodec, expectedSize, seed, budget);

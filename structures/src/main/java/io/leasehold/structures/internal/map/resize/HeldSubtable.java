@@ -9,7 +9,7 @@ import io.leasehold.structures.internal.map.state.Directory;
 import io.leasehold.structures.internal.map.state.MapContext;
 import io.leasehold.structures.internal.memory.Access;
 import io.leasehold.structures.internal.memory.Exclusive;
-import io.leasehold.structures.internal.memory.RetryBudget;
+import io.leasehold.structures.internal.retry.RetryBudget;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;

@@ -1,7 +1,6 @@
 package io.leasehold.structures.internal.map.state;
 
 import io.leasehold.structures.Codec;
-import io.leasehold.structures.internal.handle.StructureCalls;
 import io.leasehold.structures.internal.map.layout.KeyValueBlock;
 import java.lang.foreign.MemorySegment;
 
@@ -13,7 +12,7 @@ import java.lang.foreign.MemorySegment;
 /// @param valueId of the codec of the values
 public record MapCodecs<K, V>(Codec<K> keys, Codec<V> values, short keyId, short valueId) {
     /// The values of a replica's table.
-    public static final Codec<byte[]> ROWS = StructureCalls.rawCodec("replica-row");
+    public static final Codec<byte[]> ROWS = Codec.raw("replica-row");
 
     /// The longest encoded value. A row has a header besides a value of any length.
     public int valueBytesMax() {

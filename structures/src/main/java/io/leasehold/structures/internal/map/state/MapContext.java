@@ -10,7 +10,7 @@ import io.leasehold.structures.internal.map.layout.SlotWord;
 import io.leasehold.structures.internal.map.layout.SubtableShape;
 import io.leasehold.structures.internal.memory.FormatUpgrade;
 import io.leasehold.structures.internal.memory.Memory;
-import io.leasehold.structures.internal.memory.RetryBudget;
+import io.leasehold.structures.internal.retry.RetryBudget;
 import java.util.OptionalInt;
 
 /// What the operations of one handle on a map have in common.
@@ -47,7 +47,7 @@ public record MapContext<K, V>(String name, Memory memory, MapOptions options, M
         return new MapContext<>(name, memory, options, MapCodecs.of(keys, values), root, new Directory(root),
                 new SizeCounters(root, memory), new LocationCache(options.locationCacheEntries(), memory.random()),
                 Hashing.xxh3_64(root.seed()), new ExpiryClock(memory.nodeClock()), new NearEntries(options.nearCache(), memory.clock()),
-                new FormatUpgrade(MapRoot.MAGIC, MapRoot.UPGRADED_MAGIC, options.timeout()));
+                new FormatUpgrade(MapRoot.MAGIC, MapRoot.UPGRADED_MAGIC, MapRoot.limitOf(options)));
     }
 
     /// The same map on another memory. The caches stay valid, because each entry says which leases it relies on.
@@ -70,6 +70,6 @@ public record MapContext<K, V>(String name, Memory memory, MapOptions options, M
 
     /// Starts the time of an operation.
     public RetryBudget budget(String operation) {
-        return new RetryBudget(memory.clock(), operation + " of map '" + name + "'", options.timeout());
+        return MapRoot.limitOf(options).budget(memory, operation + " of map '" + name + "'");
     }
 }

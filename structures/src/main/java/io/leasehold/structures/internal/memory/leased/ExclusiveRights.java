@@ -12,14 +12,15 @@ import io.leasehold.lease.RemoteAddress;
 import io.leasehold.lease.RemoteHeap;
 import io.leasehold.lease.Session;
 import io.leasehold.structures.internal.memory.Exclusive;
-import io.leasehold.structures.internal.memory.RetryBudget;
 import io.leasehold.structures.internal.memory.StaleAccess;
+import io.leasehold.structures.internal.retry.Deadline;
+import io.leasehold.structures.internal.retry.Pacing;
+import io.leasehold.structures.internal.retry.TimeLimit;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.LongSupplier;
 
 /// Acquires exclusive rights for the threads that share a handle of a structure. Thread-safe.
 ///
@@ -29,25 +30,25 @@ final class ExclusiveRights {
     private final Session session;
     private final RemoteHeap heap;
     private final AdaptiveTerms terms;
-    private final LongSupplier clock;
+    private final Pacing pacing;
     private final HeapWriter writer;
     /// Rights in a row that ended under their holder.
     private final AtomicInteger losses = new AtomicInteger();
     /// By where a range begins, for as long as a thread has or wants it.
     private final ConcurrentMap<Long, Semaphore> turns = new MapMaker().weakValues().makeMap();
 
-    ExclusiveRights(Session session, HeapWriter writer, AdaptiveTerms terms, LongSupplier clock) {
+    ExclusiveRights(Session session, HeapWriter writer, AdaptiveTerms terms, Pacing pacing) {
         this.writer = writer;
         this.session = session;
         heap = writer.heap();
         this.terms = terms;
-        this.clock = clock;
+        this.pacing = pacing;
     }
 
     /// See `Memory.exclusive`.
     Exclusive acquire(long address, long lengthBytes, Duration patience) {
         RemoteAddress start = LeasedMemory.unpack(address);
-        RetryBudget budget = new RetryBudget(clock, "acquire", patience);
+        Deadline deadline = TimeLimit.fixed(patience).start(pacing, "acquire");
         Semaphore turn = turns.computeIfAbsent(address, _ -> new Semaphore(1, true));
         if (!Uninterruptibles.tryAcquireUninterruptibly(turn, patience)) {
             throw LeaseConflictException.of("other threads of this client held the exclusive right to " + start
@@ -55,7 +56,7 @@ final class ExclusiveRights {
         }
         try {
             LeaseRequest request = new LeaseRequest(start, lengthBytes, Set.of(AccessRight.READ, AccessRight.WRITE), LeaseMode.EXCLUSIVE,
-                    terms.get().exclusiveTerm(), terms.get().exclusiveLife(), budget.remaining(), true);
+                    terms.get().exclusiveTerm(), terms.get().exclusiveLife(), deadline.remaining(), true);
             return new LeasedExclusive(heap.acquire(request), session.batch(), address, turn, this::noteEnd);
         } catch (OutOfBoundsException e) {
             turn.release();

@@ -22,6 +22,7 @@ import io.leasehold.structures.internal.memory.Access;
 import io.leasehold.structures.internal.memory.Exclusive;
 import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.memory.Pool;
+import io.leasehold.structures.internal.retry.Pacing;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -30,9 +31,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
@@ -56,7 +55,7 @@ public final class LeasedMemory implements HeapMemory {
     /// The memory of the root, if that is on another node.
     private final @Nullable LeasedMemory home;
     private final LongSupplier clock;
-    private final RandomGenerator random;
+    private final Pacing pacing;
     private final ChunkLeases chunks;
     private final ExclusiveRights rights;
     private final Map<HeapKind, ExtentAllocator> extents = new EnumMap<>(HeapKind.class);
@@ -68,27 +67,22 @@ public final class LeasedMemory implements HeapMemory {
     private volatile boolean closed;
     private volatile boolean isWriter;
 
-    public LeasedMemory(Session session, RemoteHeap heap, Protection protection, LeaseTerms terms, LongSupplier clock,
-            RandomGenerator random) {
-        this(session, heap, protection, terms, clock, random, new AtomicLong(), HeapEvents.IGNORED, null);
-    }
-
     /// @param wanted how long leases last where the node does not set a shorter time
     /// @param grants counts the leases on chunks, of this heap and of others that a structure has besides
-    public LeasedMemory(Session session, RemoteHeap heap, Protection protection, LeaseTerms wanted, LongSupplier clock,
-            RandomGenerator random, AtomicLong grants, HeapEvents events, @Nullable LeasedMemory home) {
+    public LeasedMemory(Session session, RemoteHeap heap, Protection protection, LeaseTerms wanted, Pacing pacing,
+            AtomicLong grants, HeapEvents events, @Nullable LeasedMemory home) {
         this.session = session;
         this.heap = heap;
         this.home = home;
+        this.pacing = pacing;
+        clock = pacing.clock();
         writer = heap.writer(events.onRecall());
         heap.onSweepNeeded(events.onSweepNeeded());
         root = pack(heap.root());
         this.protection = protection;
         terms = new AdaptiveTerms(wanted, session.maxTerm(), clock);
-        this.clock = clock;
-        this.random = random;
         chunks = new ChunkLeases(session, heap, protection, terms, clock, grants);
-        rights = new ExclusiveRights(session, writer, terms, clock);
+        rights = new ExclusiveRights(session, writer, terms, pacing);
         retirements = new Retirements(heap.name(), writer.heap()::retireAsync, clock, writer::noteLeak);
         for (HeapKind kind : HeapKind.values()) {
             boolean isLeased = protection == Protection.STRUCTURE && (kind == HeapKind.DATA || !wanted.sharesIndex());
@@ -97,16 +91,6 @@ public final class LeasedMemory implements HeapMemory {
         int node = heap.root().node();
         blocks = protection == Protection.BLOCK ? new BlockLeases(session, heap, terms.get(), clock, grants) : null;
         newBlocks = blocks == null ? null : new NewBlocks(extents.get(HeapKind.DATA), blocks, node, terms.get());
-    }
-
-    /// Opens the heap `name` with a root of `rootBytes`, making it if there is none.
-    public static LeasedMemory open(Session session, String name, long rootBytes, Protection protection, LeaseTerms terms) {
-        return on(session, session.openHeap(name, rootBytes), protection, terms);
-    }
-
-    /// The memory in `heap`, with the system's clock and randomness.
-    public static LeasedMemory on(Session session, RemoteHeap heap, Protection protection, LeaseTerms terms) {
-        return new LeasedMemory(session, heap, protection, terms, SystemSources.NANOS, SystemSources.RANDOM);
     }
 
     static long pack(RemoteAddress address) {
@@ -392,16 +376,12 @@ public final class LeasedMemory implements HeapMemory {
 
     @Override
     public RandomGenerator random() {
-        return random;
+        return pacing.random();
     }
 
     @Override
     public void pause(long nanos) {
-        if (nanos < TimeUnit.MICROSECONDS.toNanos(5)) {
-            Thread.onSpinWait();
-        } else {
-            LockSupport.parkNanos(nanos);
-        }
+        pacing.pause(nanos);
     }
 
     /// Gives back what is known to be unused; a session that ends without this leaves the rest of its extents to a sweep.

@@ -13,8 +13,10 @@ import io.leasehold.structures.Protection;
 import io.leasehold.structures.internal.memory.Access;
 import io.leasehold.structures.internal.memory.Exclusive;
 import io.leasehold.structures.internal.memory.Memory;
-import io.leasehold.structures.internal.memory.RetryBudget;
 import io.leasehold.structures.internal.memory.StaleAccess;
+import io.leasehold.structures.internal.retry.Pacing;
+import io.leasehold.structures.internal.retry.RetryBudget;
+import io.leasehold.structures.internal.retry.TimeLimit;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.lang.foreign.ValueLayout;
@@ -27,7 +29,6 @@ import java.util.Map;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.concurrent.locks.ReentrantLock;
@@ -57,7 +58,7 @@ public final class SpreadMemory implements HeapMemory {
     public static final long EPOCHS_BYTES = (long) NODES_MAX * Long.BYTES;
     private static final int POOLED_ACCESSES = 256;
     private static final int LOCKS = 16;
-    private static final long ADMISSION_NANOS = TimeUnit.SECONDS.toNanos(5);
+    private static final TimeLimit ADMISSION = TimeLimit.fixed(Duration.ofSeconds(5));
     private static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
     private static final Logger LOG = System.getLogger(SpreadMemory.class.getName());
 
@@ -75,11 +76,15 @@ public final class SpreadMemory implements HeapMemory {
     private final AtomicReferenceArray<@Nullable String> lost = new AtomicReferenceArray<>(NODES_MAX);
     private final ReentrantLock[] opening = new ReentrantLock[LOCKS];
     private final ArrayBlockingQueue<SpreadAccess> idle = new ArrayBlockingQueue<>(POOLED_ACCESSES);
-    private final FullNodes fullNodes = new FullNodes(SystemSources.NANOS);
+    private final FullNodes fullNodes;
+    private final Pacing pacing;
     private volatile boolean closed;
 
     /// The memory whose root is that of `heap`; see [#admitRoot()].
-    public SpreadMemory(Session session, RemoteHeap heap, Protection protection, LeaseTerms terms, AtomicLong grants, HeapEvents events) {
+    public SpreadMemory(Session session, RemoteHeap heap, Protection protection, LeaseTerms terms, Pacing pacing, AtomicLong grants,
+            HeapEvents events) {
+        this.pacing = pacing;
+        fullNodes = new FullNodes(pacing.clock());
         this.grants = grants;
         this.events = events;
         this.session = session;
@@ -103,8 +108,7 @@ public final class SpreadMemory implements HeapMemory {
     }
 
     private LeasedMemory part(Session own, RemoteHeap ofNode, @Nullable LeasedMemory ofRoot) {
-        LeasedMemory part = new LeasedMemory(own, ofNode, protection, terms, SystemSources.NANOS, SystemSources.RANDOM, grants, events,
-                ofRoot);
+        LeasedMemory part = new LeasedMemory(own, ofNode, protection, terms, pacing, grants, events, ofRoot);
         opened.add(part);
         return part;
     }
@@ -190,13 +194,13 @@ public final class SpreadMemory implements HeapMemory {
 
     /// Carries out idempotent steps on the root, again if need be.
     private <T> T atRoot(String operation, Function<Access, T> steps) {
-        RetryBudget budget = new RetryBudget(clock(), operation + " '" + heap.name() + "'", ADMISSION_NANOS);
+        RetryBudget budget = ADMISSION.budget(pacing, operation + " '" + heap.name() + "'");
         try (Access access = home.access()) {
             while (true) {
                 try {
                     return steps.apply(access);
                 } catch (StaleAccess | OutcomeUnknownException e) {
-                    budget.restart(this, e);
+                    budget.restart(e);
                     access.restart();
                 }
             }

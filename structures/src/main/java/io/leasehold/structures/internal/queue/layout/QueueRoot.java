@@ -1,25 +1,30 @@
 package io.leasehold.structures.internal.queue.layout;
 
 import io.leasehold.lease.HeapKind;
+import io.leasehold.structures.QueueOptions;
 import io.leasehold.structures.internal.memory.Access;
 import io.leasehold.structures.internal.memory.Exclusive;
 import io.leasehold.structures.internal.memory.Memory;
-import io.leasehold.structures.internal.memory.RetryBudget;
 import io.leasehold.structures.internal.memory.StaleAccess;
+import io.leasehold.structures.internal.retry.RetryBudget;
+import io.leasehold.structures.internal.retry.TimeLimit;
 import java.lang.foreign.MemorySegment;
-import java.time.Duration;
 
 /// Creates the root of a queue, or reads it.
 public final class QueueRoot {
     private QueueRoot() {
     }
 
+    public static TimeLimit limitOf(QueueOptions options) {
+        return new TimeLimit(options.timeout(), "QueueOptions.timeout");
+    }
+
     /// The shape of the queue in `memory`, which is created with `shape` if there is none. One round trip if there is; creation
     /// is exclusive, and taken up by another if its session dies.
     ///
     /// @throws IllegalArgumentException if the heap holds something else
-    public static QueueShape open(Memory memory, String name, QueueShape shape, Duration timeout) {
-        RetryBudget budget = new RetryBudget(memory.clock(), "opening queue '" + name + "'", timeout.toNanos());
+    public static QueueShape open(Memory memory, String name, QueueShape shape, TimeLimit timeout) {
+        RetryBudget budget = timeout.budget(memory, "opening queue '" + name + "'");
         try (Access access = memory.access()) {
             while (true) {
                 try {
@@ -29,7 +34,7 @@ public final class QueueRoot {
                     }
                     create(memory, access, shape, timeout);
                 } catch (StaleAccess e) {
-                    budget.restart(memory, e);
+                    budget.restart(e);
                     access.restart();
                 }
             }
@@ -47,8 +52,8 @@ public final class QueueRoot {
         return image;
     }
 
-    private static void create(Memory memory, Access access, QueueShape shape, Duration timeout) {
-        try (Exclusive exclusive = memory.exclusive(memory.root(), QueueShape.ROOT_BYTES, timeout)) {
+    private static void create(Memory memory, Access access, QueueShape shape, TimeLimit timeout) {
+        try (Exclusive exclusive = memory.exclusive(memory.root(), QueueShape.ROOT_BYTES, timeout.length())) {
             if (SegmentLayout.word(read(access, memory.root()), 0) != 0) {
                 return;
             }

@@ -38,7 +38,7 @@ public record Spec(Kind kind, String name, List<String> codecs, long capacity, l
         }
 
         public String withArticle() {
-            return (this == OBJECT ? "an " : "a ") + noun();
+            return Spec.withArticle(noun());
         }
 
         /// Whether nodes keep it by the code of an [ObjectType].
@@ -54,6 +54,10 @@ public record Spec(Kind kind, String name, List<String> codecs, long capacity, l
                 && codecs.stream().allMatch(Spec::isName), "the names of the codecs or of the type are empty or too long");
         Preconditions.checkArgument(capacity >= 0 && visibilityMicros >= 0 && visibilityMicros <= Edit.LIFE_MICROS_MAX,
                 "the capacity or the visibility is out of range");
+    }
+
+    public static String withArticle(String noun) {
+        return (noun.matches("[aeiou].*") ? "an " : "a ") + noun;
     }
 
     public static boolean isName(String name) {

@@ -32,7 +32,7 @@ final class ExclusiveRightsTest {
     private final List<String> served = new CopyOnWriteArrayList<>();
 
     private LeasedMemory open() {
-        return LeasedMemory.open(Session.connect(node.address(), SessionOptions.defaults()), "shared", 64, Protection.STRUCTURE, TERMS);
+        return Memories.open(Session.connect(node.address(), SessionOptions.defaults()), "shared", 64, Protection.STRUCTURE, TERMS);
     }
 
     @AfterEach

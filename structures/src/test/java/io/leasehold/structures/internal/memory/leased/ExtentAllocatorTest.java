@@ -25,7 +25,7 @@ final class ExtentAllocatorTest {
         try (MemoryNode node = MemoryNode.start(NodeOptions.ofMemory(4 << 20))) {
             cutUp(node);
             try (Session session = Session.connect(node.address(), SessionOptions.defaults());
-                    LeasedMemory memory = LeasedMemory.open(session, "cut", 4096, Protection.STRUCTURE, LeaseTerms.DEFAULT)) {
+                    LeasedMemory memory = Memories.open(session, "cut", 4096, Protection.STRUCTURE, LeaseTerms.DEFAULT)) {
                 Await.until(Duration.ofSeconds(30), "the first free piece", () -> isThereRoom(memory));
                 List<Long> blocks = new ArrayList<>();
                 for (int i = 0; i < 32; i++) {
@@ -44,8 +44,8 @@ final class ExtentAllocatorTest {
     void onlyWhatOthersMayTakeExclusivelyNeedsALeaseOfItsOwn() {
         try (MemoryNode node = MemoryNode.start(NodeOptions.ofMemory(4 << 20));
                 Session session = Session.connect(node.address(), SessionOptions.defaults());
-                LeasedMemory queue = LeasedMemory.open(session, "queue", 4096, Protection.STRUCTURE, LeaseTerms.PASSING);
-                LeasedMemory map = LeasedMemory.open(session, "map", 4096, Protection.STRUCTURE, LeaseTerms.DEFAULT)) {
+                LeasedMemory queue = Memories.open(session, "queue", 4096, Protection.STRUCTURE, LeaseTerms.PASSING);
+                LeasedMemory map = Memories.open(session, "map", 4096, Protection.STRUCTURE, LeaseTerms.DEFAULT)) {
             assertThat(queue.writeLease(HeapKind.INDEX, queue.allocate(HeapKind.INDEX, BLOCK_BYTES), BLOCK_BYTES)).isNotNull();
             assertThat(map.writeLease(HeapKind.INDEX, map.allocate(HeapKind.INDEX, BLOCK_BYTES), BLOCK_BYTES)).isNull();
         }
@@ -56,7 +56,7 @@ final class ExtentAllocatorTest {
     void whatLiesInOneChunkMayGoBackTogether() {
         try (MemoryNode node = MemoryNode.start(NodeOptions.ofMemory(4 << 20));
                 Session session = Session.connect(node.address(), SessionOptions.defaults());
-                LeasedMemory memory = LeasedMemory.open(session, "queue", 4096, Protection.STRUCTURE, LeaseTerms.PASSING)) {
+                LeasedMemory memory = Memories.open(session, "queue", 4096, Protection.STRUCTURE, LeaseTerms.PASSING)) {
             long first = memory.allocate(HeapKind.DATA, BLOCK_BYTES);
             long second = memory.allocate(HeapKind.DATA, BLOCK_BYTES);
             assertThat(second).isEqualTo(first + BLOCK_BYTES);
@@ -73,7 +73,7 @@ final class ExtentAllocatorTest {
     void withoutProtectionReplacedBlocksAreUsedAgainAtOnce_andWrittenTogether() {
         try (MemoryNode node = MemoryNode.start(NodeOptions.ofMemory(4 << 20).allowingUnprotected());
                 Session session = Session.connect(node.address(), SessionOptions.defaults());
-                LeasedMemory memory = LeasedMemory.open(session, "map", 4096, Protection.NONE, LeaseTerms.DEFAULT)) {
+                LeasedMemory memory = Memories.open(session, "map", 4096, Protection.NONE, LeaseTerms.DEFAULT)) {
             long first = memory.allocate(HeapKind.DATA, BLOCK_BYTES);
             long second = memory.allocate(HeapKind.DATA, BLOCK_BYTES);
             assertThat(second).isEqualTo(first + BLOCK_BYTES);
@@ -90,7 +90,7 @@ final class ExtentAllocatorTest {
     void whatWaitsToBeGivenBackIsThereWhenTheNodeIsFull() {
         try (MemoryNode node = MemoryNode.start(NodeOptions.ofMemory(4 << 20));
                 Session session = Session.connect(node.address(), SessionOptions.defaults());
-                LeasedMemory memory = LeasedMemory.open(session, "full", 4096, Protection.STRUCTURE, LeaseTerms.DEFAULT)) {
+                LeasedMemory memory = Memories.open(session, "full", 4096, Protection.STRUCTURE, LeaseTerms.DEFAULT)) {
             List<Long> blocks = fill(memory);
             int few = Retirements.BATCH / 2;
             blocks.subList(0, few).forEach(block -> memory.retire(HeapKind.DATA, block, PIECE_BYTES));
@@ -101,7 +101,7 @@ final class ExtentAllocatorTest {
     /// Fills the node, and gives every second piece back.
     private static void cutUp(MemoryNode node) {
         try (Session session = Session.connect(node.address(), SessionOptions.defaults());
-                LeasedMemory memory = LeasedMemory.open(session, "cut", 4096, Protection.STRUCTURE, LeaseTerms.DEFAULT)) {
+                LeasedMemory memory = Memories.open(session, "cut", 4096, Protection.STRUCTURE, LeaseTerms.DEFAULT)) {
             List<Long> pieces = fill(memory);
             for (int i = 0; i < pieces.size(); i += 2) {
                 memory.retire(HeapKind.DATA, pieces.get(i), PIECE_BYTES);

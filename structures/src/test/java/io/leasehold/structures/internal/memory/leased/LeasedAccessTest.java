@@ -17,7 +17,7 @@ final class LeasedAccessTest {
     void anAccessWithoutSteps_doesNotBegin_whereWhatItReliesOnHasEnded() {
         try (MemoryNode node = MemoryNode.start(NodeOptions.ofMemory(16 << 20));
                 Session session = Session.connect(node.address(), SessionOptions.defaults());
-                LeasedMemory memory = LeasedMemory.open(session, "relied-on", 64, Protection.STRUCTURE, LeaseTerms.DEFAULT)) {
+                LeasedMemory memory = Memories.open(session, "relied-on", 64, Protection.STRUCTURE, LeaseTerms.DEFAULT)) {
             long address = memory.allocate(HeapKind.DATA, 64);
             memory.readLease(HeapKind.DATA, address, memory.leaseNanos()).lease().close();
             LeasedAccess access = memory.partAccess();

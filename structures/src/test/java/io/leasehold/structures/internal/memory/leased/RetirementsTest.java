@@ -172,7 +172,7 @@ final class RetirementsTest {
     void anOperationDoesNotFailIfTheNodeRefuses() {
         try (MemoryNode node = MemoryNode.start(NodeOptions.ofMemory(8 << 20));
                 Session session = Session.connect(node.address(), SessionOptions.defaults());
-                LeasedMemory memory = LeasedMemory.open(session, "refused", 4096, Protection.STRUCTURE, LeaseTerms.DEFAULT)) {
+                LeasedMemory memory = Memories.open(session, "refused", 4096, Protection.STRUCTURE, LeaseTerms.DEFAULT)) {
             long block = memory.allocate(HeapKind.DATA, 64);
             for (int i = 0; i < 3 * Retirements.BATCH; i++) {
                 memory.retire(HeapKind.DATA, block, 64);

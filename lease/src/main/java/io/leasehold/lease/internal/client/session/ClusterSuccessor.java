@@ -1,0 +1,69 @@
+package io.leasehold.lease.internal.client.session;
+
+import io.leasehold.lease.Placement;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+
+/// The successor of a cluster's session. It takes the session that is open at a node when it first needs that node, and then keeps it,
+/// so what it remembers of a node belongs to one session there. Thread-safe.
+final class ClusterSuccessor implements SessionNodes {
+    private final ClusterNodes origin;
+    private final Map<Integer, ResumableSession> sessions = new ConcurrentHashMap<>();
+
+    ClusterSuccessor(ClusterNodes origin) {
+        this.origin = origin;
+    }
+
+    @Override
+    public SessionCore at(int node) {
+        ResumableSession known = sessions.get(node);
+        if (known == null) {
+            ResumableSession open = origin.life(node).awaitOpen(0).resumable();
+            known = Objects.requireNonNullElse(sessions.putIfAbsent(node, open), open);
+        }
+        return known.resumed();
+    }
+
+    @Override
+    public SessionCore only(String operation) {
+        return origin.only(operation);
+    }
+
+    @Override
+    public SessionCore any() {
+        return origin.any();
+    }
+
+    @Override
+    public List<Integer> order(Placement placement) {
+        return origin.order(placement, this::seemsWell);
+    }
+
+    @Override
+    public boolean seemsWell(int node) {
+        ResumableSession known = sessions.get(node);
+        return known != null ? origin.seemsWell(node, known) : origin.seemsWell(node, SessionLife::latest);
+    }
+
+    @Override
+    public Companions companions() {
+        return origin.companions();
+    }
+
+    @Override
+    public List<Integer> numbers() {
+        return origin.numbers();
+    }
+
+    @Override
+    public SessionNodes successor(long timeoutNanos) {
+        return origin.successor(timeoutNanos);
+    }
+
+    /// The program's own session closes its successors.
+    @Override
+    public void close() {
+    }
+}

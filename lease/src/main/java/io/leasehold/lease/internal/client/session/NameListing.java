@@ -1,0 +1,52 @@
+package io.leasehold.lease.internal.client.session;
+
+import io.leasehold.lease.AccessPolicy.Target;
+import io.leasehold.lease.NameEntry;
+import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.lease.internal.names.ReservedNames;
+import io.leasehold.lease.internal.protocol.ControlMessage.ListNames;
+import io.leasehold.lease.internal.protocol.ControlMessage.Names;
+import io.leasehold.lease.internal.protocol.Feature;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/// Lists the names of a node or a cluster.
+public final class NameListing {
+    private NameListing() {
+    }
+
+    public static List<NameEntry> atNode(SessionCore core) {
+        if (!core.offers(Feature.LISTING)) {
+            throw new UnsupportedOperationException(core.state().node() + " is of version 0.1.0, which cannot list its names");
+        }
+        List<NameEntry> entries = new ArrayList<>();
+        long after = 0;
+        do {
+            Names page = core.call("list names", new ListNames(after), Names.class);
+            entries.addAll(page.entries());
+            after = page.next();
+        } while (after != 0);
+        return entries;
+    }
+
+    /// The names in the catalogue. Their sizes leave out the nodes that do not respond.
+    public static List<NameEntry> inCluster(SessionNodes nodes) {
+        List<NameEntry> first = atNode(nodes.at(ReservedNames.CATALOGUE_NODE));
+        Map<Target, Long> bytes = new HashMap<>();
+        for (int node : nodes.numbers()) {
+            try {
+                for (NameEntry entry : node == ReservedNames.CATALOGUE_NODE ? first : atNode(nodes.at(node))) {
+                    if (entry.name().contains("@")) {
+                        bytes.merge(new Target(entry.kind(), ReservedNames.withoutSuffixes(entry.name())), entry.bytes(), Long::sum);
+                    }
+                }
+            } catch (NodeUnavailableException _) {
+                // The catalogue still has its names.
+            }
+        }
+        return first.stream().flatMap(entry -> ReservedNames.catalogued(new Target(entry.kind(), entry.name())).stream())
+                .map(target -> new NameEntry(target.kind(), target.name(), bytes.getOrDefault(target, 0L))).toList();
+    }
+}

@@ -1,0 +1,94 @@
+package io.leasehold.lease.internal.client.session;
+
+import io.leasehold.lease.LeaseException;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+
+/// What a program sees as one session at one node: a series of sessions in one epoch, of which all but the last ended as idle. Thread-safe.
+public final class ResumableSession {
+    private final SessionLife life;
+    private final SessionActivity activity = new SessionActivity();
+    /// Only [SessionLife] changes it.
+    volatile SessionCore current;
+
+    /// Keeps a session from going idle until it is closed, once. The session may have ended, but not as idle.
+    public record Hold(SessionCore core) implements AutoCloseable {
+        @Override
+        public void close() {
+            core.state().holdings().leave();
+        }
+    }
+
+    ResumableSession(SessionLife life, Function<ResumableSession, SessionCore> connectFirst) {
+        this.life = life;
+        current = connectFirst.apply(this);
+    }
+
+    SessionLife life() {
+        return life;
+    }
+
+    /// All sessions of the series count together.
+    SessionActivity activity() {
+        return activity;
+    }
+
+    /// The last session, which may be idle: for what does not ask the node.
+    public SessionCore current() {
+        return current;
+    }
+
+    public boolean isOpen() {
+        return current.state().isOpenOrIdle();
+    }
+
+    boolean isIdle() {
+        return current.state().isIdle();
+    }
+
+    /// Holds a session that is not idle, and connects one if need be.
+    ///
+    /// @throws CapacityException if the node has no room for another session now; a later call tries again
+    public Hold hold() {
+        while (true) {
+            SessionCore core = current;
+            if (core.state().holdings().enter()) {
+                return new Hold(core);
+            }
+            life.resume(core);
+        }
+    }
+
+    /// Starts an operation under a hold that lasts until it has completed. If the node refuses a new session, the future fails.
+    public <T> CompletableFuture<T> holding(Function<SessionCore, CompletableFuture<T>> start) {
+        Hold hold;
+        try {
+            hold = hold();
+        } catch (LeaseException e) {
+            return CompletableFuture.failedFuture(e);
+        }
+        try {
+            CompletableFuture<T> operation = start.apply(hold.core());
+            CompletableFuture<T> _ = operation.whenComplete((_, _) -> hold.close());
+            return operation;
+        } catch (RuntimeException e) {
+            hold.close();
+            throw e;
+        }
+    }
+
+    /// A session that is not idle, and stays so for an idle timeout.
+    SessionCore resumed() {
+        try (Hold hold = hold()) {
+            return hold.core();
+        }
+    }
+
+    /// A session that never goes idle: for a caller that gives it state of which the client keeps no account.
+    public SessionCore kept() {
+        try (Hold hold = hold()) {
+            hold.core().state().holdings().keep();
+            return hold.core();
+        }
+    }
+}

@@ -1,0 +1,570 @@
+package io.leasehold.lease.internal.client.session;
+
+import io.leasehold.lease.AccessDeniedException;
+import io.leasehold.lease.AccessRight;
+import io.leasehold.lease.LeaseBacking;
+import io.leasehold.lease.LeaseException;
+import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.lease.RemoteAddress;
+import io.leasehold.lease.SessionCounts;
+import io.leasehold.lease.SessionOptions;
+import io.leasehold.lease.call.Caller;
+import io.leasehold.lease.internal.client.call.SessionCalls;
+import io.leasehold.lease.internal.client.control.CallbackQueue;
+import io.leasehold.lease.internal.client.control.ClusterClock;
+import io.leasehold.lease.internal.client.control.Connector;
+import io.leasehold.lease.internal.client.control.ControlCall;
+import io.leasehold.lease.internal.client.control.ControlChannel;
+import io.leasehold.lease.internal.client.control.Departures;
+import io.leasehold.lease.internal.client.control.HeapNotices;
+import io.leasehold.lease.internal.client.control.HeartbeatPace;
+import io.leasehold.lease.internal.client.control.SessionState;
+import io.leasehold.lease.internal.client.control.SessionState.End;
+import io.leasehold.lease.internal.client.control.SessionTimer;
+import io.leasehold.lease.internal.client.data.BatchPool;
+import io.leasehold.lease.internal.client.data.BatchScratch;
+import io.leasehold.lease.internal.client.data.ChainFailure;
+import io.leasehold.lease.internal.client.data.ChainPath;
+import io.leasehold.lease.internal.client.data.SingleOperations;
+import io.leasehold.lease.internal.client.session.LeaseEnding.Loss;
+import io.leasehold.lease.internal.client.session.ResumableSession.Hold;
+import io.leasehold.lease.internal.node.grant.LeaseEvents;
+import io.leasehold.lease.internal.protocol.ControlCodec;
+import io.leasehold.lease.internal.protocol.ControlMessage.Beat;
+import io.leasehold.lease.internal.protocol.ControlMessage.BeatReply;
+import io.leasehold.lease.internal.protocol.ControlMessage.Done;
+import io.leasehold.lease.internal.protocol.ControlMessage.Goodbye;
+import io.leasehold.lease.internal.protocol.ControlMessage.Hello;
+import io.leasehold.lease.internal.protocol.ControlMessage.Notices;
+import io.leasehold.lease.internal.protocol.ControlMessage.PollNotices;
+import io.leasehold.lease.internal.protocol.ControlMessage.Relinquish;
+import io.leasehold.lease.internal.protocol.ControlMessage.Reply;
+import io.leasehold.lease.internal.protocol.ControlMessage.Request;
+import io.leasehold.lease.internal.protocol.ControlMessage.Welcome;
+import io.leasehold.lease.internal.protocol.Feature;
+import io.leasehold.lease.internal.time.SystemClock;
+import io.leasehold.rdma.EndpointAddress;
+import io.leasehold.rdma.RdmaDevice;
+import io.leasehold.rdma.RdmaException;
+import io.leasehold.rdma.internal.shared.Threads;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// The parts of one session at one node, its signs of life and its end. [SessionLife] decides what follows a failure.
+public final class SessionCore {
+    private static final System.Logger LOG = System.getLogger(SessionCore.class.getName());
+    private static final int CLOCK_EXCHANGES = 8;
+    /// The clocks' bound widens by drift × this between two exchanges: 50 µs at the default drift.
+    private static final long BEAT_MAX_NANOS = 250_000_000;
+    private static final long BEAT_MIN_NANOS = 5_000_000;
+    private static final int BEATS_PER_TERM = 4;
+    private static final int CLOSE_SHARE = 4;
+    private static final long CLOSE_POLL_NANOS = 200_000;
+    private static final long CLOSE_RETRY_NANOS = 20_000_000;
+
+    private final ResumableSession resumable;
+    private final UUID id;
+    private final SessionOptions options;
+    private final long timeoutNanos;
+    private final SessionState state;
+    private final ClusterClock clock;
+    private final CallbackQueue callbacks = new CallbackQueue();
+    private final Connector connector;
+    private final ControlChannel control;
+    private final SessionCalls calls;
+    private final ChainPath path;
+    private final ChainFailure failure;
+    private final SingleOperations operations;
+    private final BatchPool batches;
+    private final LeaseTable leases;
+    private final Renewals renewals = new Renewals(this);
+    private final Map<Long, Block> blocks = new ConcurrentHashMap<>();
+    private final Departures departures;
+    private final HeapNotices notices;
+    private final CompletableFuture<Void> ended = new CompletableFuture<>();
+    private final Recovery recovery;
+    private final SessionActivity activity;
+    private final AtomicBoolean closing = new AtomicBoolean();
+    // Threads that are mending or ending it, and may hold queue pairs.
+    private final AtomicInteger ending = new AtomicInteger();
+    private final ReentrantLock freeing = new ReentrantLock();
+    private boolean freed;
+
+    // Set while connecting, before anybody else sees the session.
+    private Welcome welcome = new Welcome(0, 0, 0, 0, 0, 0, 0, 0, false, LeaseBacking.WINDOW, 0);
+    private @Nullable HeldLease wordRow;
+    private long earlierRoundTrips;
+    private @Nullable Future<?> ticking;
+    private volatile @Nullable Future<?> beating;
+
+    private SessionCore(ResumableSession resumable, RdmaDevice device, boolean ownsDevice, EndpointAddress node, SessionOptions options,
+            UUID id) {
+        this.resumable = resumable;
+        activity = resumable.activity();
+        this.id = id;
+        this.options = options;
+        timeoutNanos = SystemClock.nanosOf(options.requestTimeout());
+        state = new SessionState(node);
+        clock = new ClusterClock(options.clock(), options.drift());
+        connector = new Connector(device, ownsDevice, node, id, options, SingleOperations.firstScratchBytes(device, options));
+        control = new ControlChannel(connector, state, clock, callbacks);
+        calls = new SessionCalls(connector, state, callbacks, this::deadline);
+        path = new ChainPath(connector.dataCompletions(), callbacks, state);
+        failure = new ChainFailure(state);
+        operations = new SingleOperations(path, state, failure, callbacks, connector, options, timeoutNanos);
+        batches = new BatchPool(connector, path, state, options.depth());
+        leases = new LeaseTable(this);
+        departures = new Departures(control, this::deadline);
+        control.takeRidersFrom(departures::takeRiders);
+        notices = new HeapNotices(control, this::deadline);
+        recovery = new Recovery(this, connector, control, path, state, options.spareQueuePairs() + 1, timeoutNanos);
+        control.onEvents(this::mend,
+                () -> end(End.ENDED, "the node does not know it any more: it gave no sign of life for its term", null),
+                departures::giveBack);
+    }
+
+    /// Connects a session; `id` must be unique and hard to guess.
+    static SessionCore connect(ResumableSession resumable, RdmaDevice device, boolean ownsDevice, EndpointAddress node,
+            SessionOptions options, UUID id) {
+        SessionCore core = new SessionCore(resumable, device, ownsDevice, node, options, id);
+        long start = SystemClock.NANOS.getAsLong();
+        try {
+            core.open(start + SystemClock.nanosOf(options.connectTimeout()));
+            return core;
+        } catch (RuntimeException e) {
+            core.state.end(End.UNREACHABLE, "it was never connected", e);
+            core.close();
+            if (e instanceof RdmaException refusal && refusal.isAuthenticationFailure()) {
+                throw AccessDeniedException.of(node + ": " + refusal.getCause().getMessage(), e);
+            }
+            if (e instanceof RdmaException) {
+                long millis = (SystemClock.NANOS.getAsLong() - start) / 1_000_000;
+                throw NodeUnavailableException.of(node + ": not connected after " + millis + " ms: " + e.getMessage()
+                        + "; is the node up, and is this its address?", e);
+            }
+            throw e;
+        }
+    }
+
+    private void open(long deadlineNanos) {
+        welcome = control.open(hello(), deadlineNanos);
+        if (!control.resume()) {
+            throw NodeUnavailableException.of(
+                    state.node() + ": the connection broke right after it was made; is the node closing?", null);
+        }
+        long share = Math.min(Math.min(BEAT_MAX_NANOS, timeoutNanos / BEATS_PER_TERM), welcome.sessionTermNanos() / BEATS_PER_TERM);
+        long period = Math.max(BEAT_MIN_NANOS, share);
+        // The node counts from now on, and on a busy machine it takes longer than its patience to connect the data queue pairs.
+        HeartbeatPace pace = new HeartbeatPace(period, Math.min(timeoutNanos, welcome.sessionTermNanos()) / BEATS_PER_TERM);
+        beatLater(pace);
+        wordRow = new HeldLease(this, welcome.wordRowAddress(), (long) welcome.words() * Long.BYTES, Set.of(AccessRight.ATOMIC), 0);
+        recovery.start(deadlineNanos);
+        for (int i = 0; i < CLOCK_EXCHANGES; i++) {
+            exchangeClocks(deadlineNanos);
+        }
+        ticking = SessionTimer.every(period, this::tick);
+    }
+
+    /// What introduces the session on each of its control queue pairs; names the node that made it, once that is known.
+    Hello hello() {
+        return new Hello(id, options.principal(), welcome.nodeEpoch());
+    }
+
+    private void exchangeClocks(long deadlineNanos) {
+        ControlCall call = new ControlCall("beat", new Beat(clock.localNanos()), deadlineNanos, null);
+        control.start(List.of(call));
+        learnClock(call, control.answer(call));
+    }
+
+    private void learnClock(ControlCall call, Object reply) {
+        if (reply instanceof BeatReply beat) {
+            clock.exchange(call.sentNanos, beat.arrivedNanos(), beat.leftNanos(), call.receivedNanos);
+        } else if (reply instanceof Notices received) {
+            learnClock(call, received.beat());
+            notices.deliver(received);
+        }
+    }
+
+    private void beatLater(HeartbeatPace pace) {
+        if (!closing.get()) {
+            beating = SessionTimer.beat(pace.delayNanos(clock.hasExchanged() ? clock.middleNodeNanos() : 0), () -> {
+                try {
+                    beat(pace);
+                } finally {
+                    beatLater(pace);
+                }
+            });
+        }
+    }
+
+    private void beat(HeartbeatPace pace) {
+        if (state.isOpen() && pace.isDue(leases.size() > 0 || notices.hasWriters(), path.doorbells())) {
+            Beat beat = new Beat(clock.localNanos());
+            control.send("beat", offersUpkeep() ? new PollNotices(beat) : beat, deadline(), this::learnClock);
+        }
+    }
+
+    private void tick() {
+        if (!state.isOpen()) {
+            return;
+        }
+        control.endOverdue();
+        batches.endOverdue(SystemClock.NANOS.getAsLong() - timeoutNanos);
+        callbacks.runApart();
+        recovery.inspect();
+        leases.sweep();
+    }
+
+    private void mend() {
+        if (state.isOpen()) {
+            ending.incrementAndGet();
+            Threads.virtual("leasehold-control-reconnect").start(() -> {
+                try {
+                    life().mend(this);
+                } finally {
+                    ending.decrementAndGet();
+                }
+            });
+        }
+    }
+
+    /// Ends the session without its owner: everything that waits is told, everything later is refused. Freed by [#close()].
+    public void end(End why, String detail, @Nullable Throwable cause) {
+        ending.incrementAndGet();
+        if (!state.end(why, detail, cause)) {
+            ending.decrementAndGet();
+            return;
+        }
+        LOG.log(System.Logger.Level.DEBUG, "{0}: the session ended: {1}", state.node(), detail);
+        Threads.virtual("leasehold-session-end").start(() -> {
+            try {
+                calls.close();
+                control.close();
+                recovery.abort();
+                path.close();
+                leases.close(Loss.SESSION_LOST);
+            } finally {
+                ending.decrementAndGet();
+                ended.complete(null);
+            }
+        });
+    }
+
+    /// Ends the session at the node and frees what it holds here. Closing twice is harmless.
+    void close() {
+        if (!closing.compareAndSet(false, true)) {
+            return;
+        }
+        boolean reachable = state.end(End.CLOSED, "closed by its owner", null) || state.isIdle();
+        Stream.of(ticking, beating).filter(Objects::nonNull).forEach(timer -> timer.cancel(false));
+        calls.close();
+        leases.close(Loss.SESSION_CLOSED);
+        path.close();
+        // What is on the way may end by itself; then nothing is in doubt.
+        operations.shutWithin(timeoutNanos / CLOSE_SHARE);
+        connector.stop();
+        recovery.abort();
+        if (reachable) {
+            control.farewell(new Goodbye(), SystemClock.NANOS.getAsLong() + timeoutNanos / CLOSE_SHARE);
+        }
+        control.close();
+        recovery.close();
+        path.close();
+        awaitFree(SystemClock.NANOS.getAsLong() + timeoutNanos / CLOSE_SHARE);
+        ended.complete(null);
+    }
+
+    /// Frees the memory as soon as nothing uses it; if that takes too long, because somebody is still at it, the timer goes on
+    /// trying.
+    private void awaitFree(long deadlineNanos) {
+        boolean interrupted = false;
+        while (!free() && SystemClock.NANOS.getAsLong() - deadlineNanos < 0) {
+            LockSupport.parkNanos(CLOSE_POLL_NANOS);
+            interrupted |= Thread.interrupted();
+        }
+        if (interrupted) {
+            Thread.currentThread().interrupt();
+        }
+        freeLater();
+    }
+
+    private void freeLater() {
+        if (!free()) {
+            SessionTimer.after(CLOSE_RETRY_NANOS, this::freeLater);
+        }
+    }
+
+    /// Frees the memory if nothing uses it any more.
+    ///
+    /// @return whether it is freed
+    private boolean free() {
+        freeing.lock();
+        try {
+            boolean busy = ending.get() > 0 || recovery.isBusy() || calls.isBusy();
+            if (!freed && operations.shut() && !busy && batches.close()) {
+                freed = true;
+                connector.close();
+            }
+            return freed;
+        } finally {
+            freeing.unlock();
+        }
+    }
+
+    /// Sends a request and waits for its answer of type `expected`. If this session was idle, the one in its place does that.
+    public <R extends Reply> R call(String operation, Request request, Class<R> expected) {
+        try (Hold hold = resumable.hold()) {
+            return hold.core().callHere(operation, request, expected);
+        }
+    }
+
+    /// As [#call], for a request that means something only in this very session.
+    public <R extends Reply> R callHere(String operation, Request request, Class<R> expected) {
+        state.requireOpen(operation);
+        ControlCall call = ControlCall.within(timeoutNanos, operation, request, null);
+        control.start(List.of(call));
+        return expect(call, expected);
+    }
+
+    /// Waits for the answer of type `expected` of a call that was started.
+    public <R extends Reply> R expect(ControlCall call, Class<R> expected) {
+        Reply reply = control.refuse(call, control.answer(call));
+        if (expected.isInstance(reply)) {
+            return expected.cast(reply);
+        }
+        throw control.unexpected(call, reply);
+    }
+
+    /// Relinquishes leases and waits until the node has done it; if it cannot be told, they end at their deadlines.
+    public void relinquish(List<Long> leaving) {
+        try {
+            for (int from = 0; from < leaving.size() && state.isOpen(); from += ControlCodec.LEASES_MAX) {
+                int to = Math.min(leaving.size(), from + ControlCodec.LEASES_MAX);
+                callHere("relinquish", new Relinquish(leaving.subList(from, to)), Done.class);
+            }
+        } catch (LeaseException | IllegalStateException e) {
+            LOG.log(System.Logger.Level.DEBUG, state.node() + ": leases were not relinquished, they end at their deadlines", e);
+        }
+    }
+
+    public void relinquishLater(long lease) {
+        if (state.isOpen()) {
+            departures.add(lease);
+        }
+    }
+
+    public void relinquishNow(long lease) {
+        relinquishLater(lease);
+        flushDepartures();
+    }
+
+    public void flushDepartures() {
+        departures.flush();
+    }
+
+    /// When a request made now must have been answered.
+    public long deadline() {
+        return SystemClock.NANOS.getAsLong() + timeoutNanos;
+    }
+
+    public BatchScratch takeScratch() {
+        return batches.take();
+    }
+
+    public void give(BatchScratch batch) {
+        batches.give(batch);
+    }
+
+    public RemoteAddress address(long offset) {
+        return new RemoteAddress(node(), offset);
+    }
+
+    /// The remote address of byte `offset` of the node's memory.
+    public long remote(long offset) {
+        return welcome.dataAddress() + offset;
+    }
+
+    /// The remote address of the lease word `word` of the session's row.
+    public long wordRemote(int word) {
+        return welcome.wordRowAddress() + (long) word * Long.BYTES;
+    }
+
+    public SessionActivity activity() {
+        return activity;
+    }
+
+    public SessionCounts counts() {
+        return activity.counts(leases.size());
+    }
+
+    /// The deadline of a lease of this session has moved.
+    void extended(HeldLease lease) {
+        activity.extensions.increment();
+        // What remains takes a look at the clock.
+        if (LeaseEvents.wantExtensions()) {
+            LeaseEvents.extended(node(), lease.id(), lease.remaining().toNanos());
+        }
+    }
+
+    /// The node's number.
+    public int node() {
+        return welcome.node();
+    }
+
+    /// What tells this run of the node from every other.
+    public long epoch() {
+        return welcome.nodeEpoch();
+    }
+
+    /// Whether the node refuses requests that name an allocation which is gone.
+    public boolean checksIdentity() {
+        return connector.isOffered(Feature.IDENTITY);
+    }
+
+    /// Whether the node registers writers and lets clients sweep its heaps.
+    public boolean offersUpkeep() {
+        return connector.isOffered(Feature.UPKEEP);
+    }
+
+    public boolean offers(Feature feature) {
+        return connector.isOffered(feature);
+    }
+
+    SessionLife life() {
+        return resumable.life();
+    }
+
+    public ResumableSession resumable() {
+        return resumable;
+    }
+
+    /// Takes the place of an idle session, before anybody else sees this one.
+    void continueFrom(SessionCore idle) {
+        earlierRoundTrips = idle.roundTrips();
+    }
+
+    boolean hasLeasesOrBatches() {
+        return leases.size() > 0 || batches.isInUse();
+    }
+
+    public HeapNotices notices() {
+        return notices;
+    }
+
+    public CompletableFuture<Void> whenEnded() {
+        return ended.copy();
+    }
+
+    /// The caller of a heap or named memory of this node, if the node offers calls.
+    public Optional<Caller> caller(long allocation) {
+        return connector.isOffered(Feature.CALLS) ? Optional.of(calls.callerOf(allocation, epoch())) : Optional.empty();
+    }
+
+    public boolean prefersCalls() {
+        return connector.isOffered(Feature.CALLS) && connector.isOverTcp();
+    }
+
+    public long roundTrips() {
+        return earlierRoundTrips + path.doorbells() + control.exchanges() + calls.started();
+    }
+
+    /// The most leases that the node lets the session hold.
+    public int maxLeases() {
+        return welcome.words();
+    }
+
+    /// The longest that the node lets a lease live.
+    public long maxTermNanos() {
+        return welcome.maxTermNanos();
+    }
+
+    /// What leases of the node rest on.
+    public LeaseBacking backing() {
+        return welcome.backing();
+    }
+
+    /// How much memory the node has.
+    public long dataBytes() {
+        return welcome.dataBytes();
+    }
+
+    public HeldLease wordRow() {
+        HeldLease row = wordRow;
+        if (row == null) {
+            throw new IllegalStateException("the session is not connected");
+        }
+        return row;
+    }
+
+    public int maxTransferBytes() {
+        return connector.maxTransferBytes();
+    }
+
+    public long requestTimeoutNanos() {
+        return timeoutNanos;
+    }
+
+    public SessionState state() {
+        return state;
+    }
+
+    public ClusterClock clock() {
+        return clock;
+    }
+
+    CallbackQueue callbacks() {
+        return callbacks;
+    }
+
+    public ControlChannel control() {
+        return control;
+    }
+
+    public ChainPath path() {
+        return path;
+    }
+
+    public ChainFailure failure() {
+        return failure;
+    }
+
+    public SingleOperations operations() {
+        return operations;
+    }
+
+    public LeaseTable leases() {
+        return leases;
+    }
+
+    /// Memory that the session has allocated.
+    ///
+    /// @param hint its pool; empty for general memory
+    public record Block(long lengthBytes, String hint) {
+    }
+
+    /// What a resize must know, by offset. An entry leaves before its memory is freed, since the node may reuse the offset at once.
+    public Map<Long, Block> blocks() {
+        return blocks;
+    }
+
+    Renewals renewals() {
+        return renewals;
+    }
+
+    public Recovery recovery() {
+        return recovery;
+    }
+}

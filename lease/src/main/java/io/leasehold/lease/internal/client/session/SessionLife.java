@@ -1,0 +1,318 @@
+package io.leasehold.lease.internal.client.session;
+
+import com.google.common.base.Throwables;
+import com.google.common.util.concurrent.Uninterruptibles;
+import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.lease.SessionOptions;
+import io.leasehold.lease.internal.client.control.Fence;
+import io.leasehold.lease.internal.client.control.SessionState;
+import io.leasehold.lease.internal.client.control.SessionState.End;
+import io.leasehold.lease.internal.time.SystemClock;
+import io.leasehold.rdma.EndpointAddress;
+import io.leasehold.rdma.RdmaDevice;
+import io.leasehold.rdma.RdmaException;
+import io.leasehold.rdma.internal.shared.Threads;
+import java.net.ConnectException;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// The state machine of a program's session at one node. It alone gets a connection back. Thread-safe.
+///
+/// | State | Event | Step | Next state |
+/// |---|---|---|---|
+/// | open | The control connection breaks. | [#mend] | open, with all its leases; or ended |
+/// | open | It holds nothing, and is unused. | [#releaseIfIdle] | idle |
+/// | idle | A request comes. | [#resume] | open, as the same [ResumableSession]; or ended |
+/// | ended | A caller wants a successor. | [#succeed] | open, as another one |
+/// | any | The program closes it. | [#close] | closed |
+///
+/// No caller sees a successor before the node has ended its predecessor, so a delayed request of that one cannot take effect afterwards.
+public final class SessionLife {
+    private static final System.Logger LOG = System.getLogger(SessionLife.class.getName());
+    private static final String RESTARTED = "the node was restarted: what the session had there is gone";
+    private static final long MEND_PAUSE_NANOS = 1_000_000;
+    private static final long CONNECT_PAUSE_NANOS = 10_000_000;
+    private static final int PAUSE_GROWTH_MAX = 100;
+    /// A session ends when it has been cut off for this part of the time that a request may take.
+    private static final int PATIENCE_PART = 4;
+    /// Where nobody listens any more the node's process has ended, and its memory is gone. This is for a refusal on the way.
+    private static final long REFUSED_NANOS = 250_000_000;
+
+    private final RdmaDevice device;
+    private final Supplier<EndpointAddress> address;
+    private final SessionOptions options;
+    private final Supplier<UUID> ids;
+    private final Kind kind;
+    private final long patienceNanos;
+    private final Companions companions;
+    private final CountDownLatch closed = new CountDownLatch(1);
+    /// Held while an idle session is closed or replaced, and while a successor is published.
+    private final ReentrantLock changing = new ReentrantLock();
+    private final ResumableSession first;
+    private volatile ResumableSession latest;
+    private volatile @Nullable RuntimeException lastFailure;
+    /// Opens when the successor that is being connected is published. Guarded by this.
+    private CountDownLatch succeeded = new CountDownLatch(0);
+
+    /// Which steps a life has.
+    public enum Kind {
+        /// It neither goes idle nor has a successor.
+        SINGLE,
+        /// It does not go idle.
+        KEPT,
+        /// It has all steps, and must not own its device.
+        IDLING
+    }
+
+    /// Connects the first session.
+    ///
+    /// @param address is asked before each attempt, since a node of a cluster may return elsewhere
+    /// @param ids unique and hard to guess
+    public SessionLife(RdmaDevice device, boolean ownsDevice, Supplier<EndpointAddress> address, SessionOptions options,
+            Supplier<UUID> ids, Kind kind) {
+        this.device = device;
+        this.address = address;
+        this.options = options;
+        this.ids = ids;
+        this.kind = kind;
+        patienceNanos = SystemClock.nanosOf(options.requestTimeout()) / PATIENCE_PART;
+        companions = new Companions(device, options, ids);
+        first = new ResumableSession(this, session -> connect(session, address.get(), ownsDevice));
+        latest = first;
+    }
+
+    public SessionCore first() {
+        return first.current();
+    }
+
+    Companions companions() {
+        return companions;
+    }
+
+    /// Connects the control queue pair anew, or ends the session if that fails for too long.
+    void mend(SessionCore core) {
+        long deadlineNanos = SystemClock.NANOS.getAsLong() + patienceNanos;
+        try {
+            boolean isSameNode = persist(MEND_PAUSE_NANOS, () -> {
+                boolean isSame = core.control().open(core.hello(), deadlineNanos).nodeEpoch() == core.epoch();
+                if (isSame && !core.control().resume()) {
+                    throw NodeUnavailableException.of(core.state().node() + ": the connection broke right after it was made", null);
+                }
+                return isSame;
+            }, e -> !core.state().isOpen() || !(e instanceof RdmaException || e instanceof NodeUnavailableException) ? 0
+                    : Math.min(patienceNanos, e.getCause() instanceof ConnectException ? REFUSED_NANOS : patienceNanos));
+            if (isSameNode) {
+                core.activity().reconnections.increment();
+            } else {
+                core.end(End.UNREACHABLE, RESTARTED, null);
+            }
+        } catch (RdmaException | NodeUnavailableException e) {
+            if (!isClosed()) {
+                core.end(End.UNREACHABLE, "the control connection broke, and could not be connected anew: " + e.getMessage(), e);
+            }
+        } catch (RuntimeException e) {
+            core.end(End.ENDED, "the node refused to go on with it: " + e.getMessage(), e);
+        }
+    }
+
+    /// Ends the session if it is idle, and closes it in the background. It does not wait.
+    void releaseIfIdle() {
+        SessionCore core = latest.current();
+        if (core.state().isOpen() && core.state().holdings().endIfIdle(core::hasLeasesOrBatches)) {
+            Threads.virtual("leasehold-idle").start(() -> change(core::close));
+        }
+    }
+
+    /// Connects another session in place of an idle one, which has left nothing at the node. If the node is unreachable or has restarted,
+    /// the session ends just as it would have while connected.
+    void resume(SessionCore idle) {
+        ResumableSession session = idle.resumable();
+        change(() -> {
+            if (!idle.equals(session.current) || !idle.state().isIdle()) {
+                return;
+            }
+            idle.close();
+            try {
+                // An interrupt of the caller would close the sockets that it connects, and so end the session.
+                SessionCore next = CompletableFuture.supplyAsync(() -> persist(CONNECT_PAUSE_NANOS, () -> connect(session),
+                        e -> e instanceof NodeUnavailableException ? patienceNanos : 0), Threads.virtual("leasehold-resume")::start).join();
+                if (next.epoch() == idle.epoch()) {
+                    next.continueFrom(idle);
+                    session.current = next;
+                } else {
+                    next.close();
+                    idle.state().endIdle(End.UNREACHABLE, RESTARTED, null);
+                }
+            } catch (CompletionException e) {
+                Throwable cause = Objects.requireNonNull(e.getCause());
+                if (!(cause instanceof NodeUnavailableException)) {
+                    Throwables.throwIfUnchecked(cause);
+                }
+                idle.state().endIdle(End.UNREACHABLE, "it was idle, and could not connect again: " + cause.getMessage(), cause);
+            }
+        });
+    }
+
+    /// The latest session. If it has ended, this asks for a successor and does not wait.
+    ResumableSession latest() {
+        if (!latest.isOpen()) {
+            wantSuccessor();
+        }
+        return latest;
+    }
+
+    /// Returns an open session, and keeps the interrupt status.
+    ///
+    /// @throws NodeUnavailableException if there is none within `timeoutNanos`
+    SessionCore awaitOpen(long timeoutNanos) {
+        long deadlineNanos = SystemClock.NANOS.getAsLong() + timeoutNanos;
+        // An idle session learns only by connecting that it has lost its node.
+        latest.resumed();
+        while (isClosed() || !latest.isOpen()) {
+            if (isClosed() || kind == Kind.SINGLE) {
+                throw new IllegalStateException("session is closed; it has no successor at " + first().state().node());
+            }
+            SessionState ended = latest.current().state();
+            if (!Uninterruptibles.awaitUninterruptibly(wantSuccessor(), Duration.ofNanos(deadlineNanos - SystemClock.NANOS.getAsLong()))) {
+                RuntimeException cause = Objects.requireNonNullElseGet(lastFailure, () -> ended.exception("reconnecting"));
+                throw NodeUnavailableException.of("node " + first().node() + " is not connected, and the client keeps trying: "
+                        + cause.getMessage(), cause);
+            }
+        }
+        return latest.current();
+    }
+
+    /// Returns what opens when there is one, or when there will be none.
+    private synchronized CountDownLatch wantSuccessor() {
+        if (kind != Kind.SINGLE && succeeded.getCount() == 0 && !isClosed() && !latest.isOpen()) {
+            CountDownLatch next = new CountDownLatch(1);
+            succeeded = next;
+            Threads.virtual("leasehold-successor").start(() -> {
+                try {
+                    succeed(latest);
+                } catch (RuntimeException e) {
+                    LOG.log(System.Logger.Level.DEBUG, "the session was closed before it had a successor", e);
+                } finally {
+                    next.countDown();
+                }
+            });
+        }
+        return succeeded;
+    }
+
+    private void succeed(ResumableSession ended) {
+        if (!ended.equals(first)) {
+            // The first one may own the device, so it stays until the program closes it.
+            change(ended.current()::close);
+        }
+        SessionCore next = persist(CONNECT_PAUSE_NANOS, () -> connectAfter(ended.current()), e -> {
+            if (lastFailure == null && !isClosed()) {
+                LOG.log(System.Logger.Level.WARNING, "cannot reconnect to node {0}, and will keep trying: {1}", first().node(),
+                        e.getMessage());
+            }
+            lastFailure = e;
+            return Long.MAX_VALUE;
+        });
+        change(() -> {
+            if (isClosed()) {
+                next.close();
+            } else {
+                LOG.log(System.Logger.Level.INFO, "{0}: reconnected with a new session", next.state().node());
+                latest = next.resumable();
+                lastFailure = null;
+            }
+        });
+    }
+
+    private SessionCore connectAfter(SessionCore ended) {
+        SessionCore next = new ResumableSession(this, this::connect).current();
+        try {
+            if (next.node() != ended.node()) {
+                throw NodeUnavailableException.of(next.state().node() + " is node " + next.node() + " now, not node " + ended.node(), null);
+            }
+            if (next.epoch() == ended.epoch() && ended.state().isUnreachable()) {
+                Fence.endSession(device, next.state().node(), ended.hello(), options);
+            }
+            return next;
+        } catch (RuntimeException e) {
+            next.close();
+            throw e;
+        }
+    }
+
+    /// Connects a further session of the series `session`, wherever the node is now.
+    private SessionCore connect(ResumableSession session) {
+        EndpointAddress node = address.get();
+        long startNanos = SystemClock.NANOS.getAsLong();
+        try {
+            return connect(session, node, false);
+        } catch (NodeUnavailableException e) {
+            boolean wasSilent = SystemClock.NANOS.getAsLong() - startNanos >= SystemClock.nanosOf(options.connectTimeout());
+            if (node.device() == 0 || node.port() == 0 || wasSilent) {
+                throw e;
+            }
+            // A restarted node has another device at the same port.
+            return connect(session, new EndpointAddress(node.provider(), node.host(), node.port(), 0), false);
+        }
+    }
+
+    private SessionCore connect(ResumableSession session, EndpointAddress node, boolean ownsDevice) {
+        SessionCore core = SessionCore.connect(session, device, ownsDevice, node, options, ids.get());
+        if (kind == Kind.IDLING) {
+            core.state().holdings().allowIdleEnd();
+        }
+        return core;
+    }
+
+    /// Repeats `attempt` with growing pauses. It throws the last failure when the time is over or the program closes the session.
+    ///
+    /// @param patience how long to go on, from the start, after such a failure
+    private <T> T persist(long firstPauseNanos, Supplier<T> attempt, ToLongFunction<RuntimeException> patience) {
+        long startNanos = SystemClock.NANOS.getAsLong();
+        for (long boundNanos = firstPauseNanos;; boundNanos = Math.min(PAUSE_GROWTH_MAX * firstPauseNanos, 2 * boundNanos)) {
+            try {
+                return attempt.get();
+            } catch (RuntimeException e) {
+                long leftNanos = patience.applyAsLong(e) - (SystemClock.NANOS.getAsLong() - startNanos);
+                // Clients that lost the same node must not return in step.
+                long pauseNanos = boundNanos / 2 + Math.floorMod(ids.get().getLeastSignificantBits(), boundNanos / 2);
+                if (leftNanos <= 0 || Uninterruptibles.awaitUninterruptibly(closed, Duration.ofNanos(Math.min(pauseNanos, leftNanos)))) {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    private void change(Runnable step) {
+        changing.lock();
+        try {
+            step.run();
+        } finally {
+            changing.unlock();
+        }
+    }
+
+    private boolean isClosed() {
+        return closed.getCount() == 0;
+    }
+
+    /// Closes all sessions, and connects no more.
+    public void close() {
+        closed.countDown();
+        wantSuccessor().countDown();
+        companions.close();
+        change(() -> Stream.of(latest.current(), first.current()).forEach(core -> {
+            core.close();
+            core.state().endIdle(End.CLOSED, "closed by its owner", null);
+        }));
+    }
+}

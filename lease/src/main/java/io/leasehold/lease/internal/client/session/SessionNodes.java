@@ -1,0 +1,39 @@
+package io.leasehold.lease.internal.client.session;
+
+import io.leasehold.lease.Placement;
+import java.util.List;
+
+/// The nodes that a session is connected to.
+public sealed interface SessionNodes extends AutoCloseable permits OneNode, ClusterNodes, ClusterSuccessor {
+    /// The part of the session at a node, which is connected again if it was idle.
+    ///
+    /// @throws NodeUnavailableException if it cannot be reached
+    /// @throws IllegalArgumentException if the session is not meant to reach it
+    SessionCore at(int node);
+
+    /// The only node. Its session may be idle, so a caller that needs the connection [holds][ResumableSession#hold()] it.
+    ///
+    /// @throws IllegalStateException if there may be several, naming `operation`
+    SessionCore only(String operation);
+
+    /// The first session at any one node; it may have ended.
+    SessionCore any();
+
+    /// The nodes to try one after the other for new memory.
+    List<Integer> order(Placement placement);
+
+    /// Whether there is nothing against trying `node` first.
+    boolean seemsWell(int node);
+
+    /// The nodes that the session knows, whether connected or not, by number.
+    List<Integer> numbers();
+
+    /// The same nodes, each with a session that is open; see [Session#successor].
+    SessionNodes successor(long timeoutNanos);
+
+    /// The sessions at further nodes, which close with the program's session.
+    Companions companions();
+
+    @Override
+    void close();
+}

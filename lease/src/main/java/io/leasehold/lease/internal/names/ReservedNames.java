@@ -1,0 +1,63 @@
+package io.leasehold.lease.internal.names;
+
+import io.leasehold.lease.AccessPolicy.Kind;
+import io.leasehold.lease.AccessPolicy.Target;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/// Tells the library's own names at a node from a program's.
+public final class ReservedNames {
+    public static final String LIBRARY_PREFIX = "leasehold/";
+    /// How the names of a cluster's catalogue entries begin. A node guards them as it guards heaps.
+    public static final String CATALOGUE_PREFIX = "catalogue/";
+    public static final int CATALOGUE_NODE = 0;
+    /// The lock `NAME` is the named memory `lock/NAME` of [#LOCK_BYTES], also for a policy. Its first word is the latest fencing token.
+    public static final String LOCK_PREFIX = "lock/";
+    public static final int LOCK_BYTES = 128;
+    /// The second word of a lock that the node may free when it is unused: "LHLOCK" and the version 2.
+    public static final long LOCK_MARK = 0x4C48_4C4F_434B_0002L;
+
+    private static final Pattern CATALOGUE_ENTRY = Pattern.compile(CATALOGUE_PREFIX + "(heap|named memory)/(.*)", Pattern.DOTALL);
+    /// A cluster appends the life of a name, and a resize the id of its copy.
+    private static final Pattern SUFFIXES = Pattern.compile("(@[0-9a-f]{6,14})?(~[0-9a-f]{6,16})?\\z");
+    private static final Pattern PART = Pattern.compile(".+@[0-9a-f]{9,14}", Pattern.DOTALL);
+    private static final long LIFE_MASK = (1L << 53) - 1;
+
+    private ReservedNames() {
+    }
+
+    public static boolean isInternal(String name) {
+        return name.startsWith(LIBRARY_PREFIX) || CATALOGUE_ENTRY.matcher(name).matches();
+    }
+
+    public static boolean isLock(String name, long lengthBytes) {
+        return lengthBytes == LOCK_BYTES && name.startsWith(LOCK_PREFIX);
+    }
+
+    /// What a cluster's `name` is called at its nodes while its catalogue entry holds `word`.
+    public static String local(String name, long word) {
+        return name + "@" + Long.toHexString(word & LIFE_MASK);
+    }
+
+    /// Whether it could be such a name.
+    public static boolean isLikePart(String name) {
+        return PART.matcher(name).matches();
+    }
+
+    /// The name of the cluster whose catalogue entry this is.
+    public static Optional<Target> catalogued(Target target) {
+        Matcher entry = CATALOGUE_ENTRY.matcher(target.name());
+        return target.kind() == Kind.NAMED && entry.matches()
+                ? Optional.of(new Target(entry.group(1).equals("heap") ? Kind.HEAP : Kind.NAMED, entry.group(2))) : Optional.empty();
+    }
+
+    public static String withoutSuffixes(String name) {
+        return SUFFIXES.matcher(name).replaceFirst("");
+    }
+
+    /// The name that a program has given to what a node knows as `target`.
+    public static String programsName(Target target) {
+        return catalogued(target).map(Target::name).orElseGet(() -> withoutSuffixes(target.name()));
+    }
+}

@@ -1,0 +1,75 @@
+package io.leasehold.lease.internal.node;
+
+import io.leasehold.lease.internal.names.ReservedNames;
+import io.leasehold.lease.internal.node.memory.Allocation;
+import io.leasehold.lease.internal.time.TimingWheel;
+import java.time.InstantSource;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.LongSupplier;
+
+/// Frees the locks that no client holds or awaits. Only the control thread uses it.
+///
+/// A new lock begins with the greatest token of those that were freed, so its tokens grow whatever the clients' clocks say. A lock whose
+/// token lies ahead of the node's wall clock stays, or one client could push the tokens of all locks into the future.
+final class UnusedLocks {
+    /// A lock that is taken again within this time is not created again. The pause doubles with each look that has to leave it.
+    private static final long PAUSE_MIN_NANOS = 250_000_000;
+    private static final long PAUSE_MAX_NANOS = 32_000_000_000L;
+
+    private final MemoryDesk desk;
+    private final TimingWheel<Runnable> wheel;
+    private final LongSupplier clock;
+    private final InstantSource wallClock;
+    private final Map<Allocation, TimingWheel.Timer<Runnable>> timers = new HashMap<>();
+    private long greatestToken;
+
+    UnusedLocks(MemoryDesk desk, TimingWheel<Runnable> wheel, LongSupplier clock, InstantSource wallClock) {
+        this.desk = desk;
+        this.wheel = wheel;
+        this.clock = clock;
+        this.wallClock = wallClock;
+    }
+
+    void opened(Allocation space, boolean isNew) {
+        if (ReservedNames.isLock(space.target().name(), space.lengthBytes())) {
+            if (isNew) {
+                desk.memory().setFirstWord(space, greatestToken);
+            }
+            lookLater(space, PAUSE_MIN_NANOS);
+        }
+    }
+
+    private void lookLater(Allocation lock, long pauseNanos) {
+        TimingWheel.Timer<Runnable> timer = new TimingWheel.Timer<>(() -> look(lock, pauseNanos));
+        Optional.ofNullable(timers.put(lock, timer)).ifPresent(wheel::cancel);
+        wheel.set(timer, clock.getAsLong() + pauseNanos);
+    }
+
+    private void look(Allocation lock, long pauseNanos) {
+        timers.remove(lock);
+        if (!desk.exists(lock.identity())) {
+            return;
+        }
+        Optional<Allocation> entry = entryOf(lock);
+        boolean isUsed = lock.isLeased() || entry.filter(Allocation::isLeased).isPresent();
+        // A program's own memory may have such a name, and a client of 0.2.0 expects its locks to stay.
+        boolean isMarked = desk.memory().word(lock, Long.BYTES) == ReservedNames.LOCK_MARK;
+        long token = desk.memory().firstWord(lock);
+        if (!isUsed && isMarked && token / 1000 <= wallClock.millis()) {
+            greatestToken = Math.max(greatestToken, token);
+            entry.ifPresent(desk::freeName);
+            desk.freeName(lock);
+        } else if (isUsed || isMarked || pauseNanos < PAUSE_MAX_NANOS) {
+            lookLater(lock, Math.min(PAUSE_MAX_NANOS, 2 * pauseNanos));
+        }
+    }
+
+    /// The entry that leads to a cluster's lock. Both lie at the node that has the catalogue.
+    private Optional<Allocation> entryOf(Allocation lock) {
+        String name = ReservedNames.programsName(lock.target());
+        return desk.findFreeableEntry(ReservedNames.CATALOGUE_PREFIX + "named memory/" + name)
+                .filter(entry -> ReservedNames.local(name, desk.memory().firstWord(entry)).equals(lock.target().name()));
+    }
+}

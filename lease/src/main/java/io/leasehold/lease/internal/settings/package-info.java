@@ -1,0 +1,2 @@
+/// What an operator meets: options, files of settings and policy, signals, readiness and meters.
+package io.leasehold.lease.internal.settings;

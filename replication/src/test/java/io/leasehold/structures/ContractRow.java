@@ -1,0 +1,113 @@
+package io.leasehold.structures;
+
+import com.google.common.primitives.Longs;
+import io.leasehold.replication.Ledger;
+import io.leasehold.structures.internal.retry.TimeLimit;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/// One kind of structure on one backing, as [StructureContractTest] uses it.
+///
+/// @param setting what its timeouts advise to raise; empty for none
+record ContractRow(String type, Backing backing, String setting, Opening opening) {
+    enum Backing { NODE, CLUSTER, REPLICATED }
+
+    interface Opening {
+        /// @param codec for the kinds that take one
+        Opened open(Leasehold client, String name, Codec<byte[]> codec);
+    }
+
+    /// @param write changes it at the node
+    /// @param update runs its argument between each read and write of an update; `null` if the kind has none
+    /// @param async starts a read; `null` if the kind has no futures
+    record Opened(AutoCloseable handle, Runnable write, Consumer<Runnable> update, Supplier<CompletableFuture<?>> async) {
+        Opened(AutoCloseable handle, Runnable write) {
+            this(handle, write, null, null);
+        }
+    }
+
+    private static final AtomicLong VALUES = new AtomicLong();
+
+    private static byte[] newValue() {
+        return Longs.toByteArray(VALUES.incrementAndGet());
+    }
+
+    static Stream<ContractRow> all() {
+        return Stream.of(Backing.values()).flatMap(ContractRow::on);
+    }
+
+    static Stream<ContractRow> on(Backing backing) {
+        boolean replicates = backing == Backing.REPLICATED;
+        return Stream.concat(Stream.of(new ContractRow("map", backing, "MapOptions.timeout", (client, name, codec) -> {
+            var builder = client.map(name, Codec.INT, codec);
+            var map = (replicates ? builder.replicas(1) : builder).open();
+            return new Opened(map, () -> map.put(1, newValue()), rival -> map.compute(1, (_, _) -> {
+                rival.run();
+                return new byte[0];
+            }), () -> map.async().get(1));
+        }), new ContractRow("queue", backing, "QueueOptions.timeout", (client, name, codec) -> {
+            var builder = client.queue(name, codec).timeout(TimeLimit.DEFAULT.length());
+            var queue = (replicates ? builder.replicas(1) : builder).open();
+            return new Opened(queue, () -> queue.offer(newValue()), null, () -> queue.async().poll());
+        }), new ContractRow("counter", backing, "CounterBuilder.timeout", (client, name, _) -> {
+            var counter = (replicates ? client.counter(name).replicas(1) : client.counter(name)).open();
+            return new Opened(counter, counter::incrementAndGet, rival -> counter.getAndUpdate(_ -> {
+                rival.run();
+                return -1;
+            }), null);
+        })), replicates ? replicatedOnly() : unreplicatedOnly(backing));
+    }
+
+    private static Stream<ContractRow> replicatedOnly() {
+        return Stream.of(new ContractRow("memory", Backing.REPLICATED, "MemoryBuilder.timeout", (client, name, _) -> {
+            var memory = client.memory(name, 64).replicas(1).open();
+            return new Opened(memory, () -> memory.fetchAndAdd(0, 1));
+        }), new ContractRow("sorted-map", Backing.REPLICATED, "ObjectBuilder.timeout", (client, name, codec) -> {
+            var map = client.sortedMap(name, KeyOrder.LONG, codec).replicas(1).open();
+            return new Opened(map, () -> map.put(1L, newValue()), rival -> map.compute(1L, (_, _) -> {
+                rival.run();
+                return new byte[0];
+            }), null);
+        }), new ContractRow("object", Backing.REPLICATED, "ObjectBuilder.timeout", (client, name, _) -> {
+            var object = client.object(name, new Ledger()).replicas(1).open();
+            return new Opened(object, () -> object.apply(Ledger.Step.of(Ledger.Verb.MIX, 0)));
+        }));
+    }
+
+    private static Stream<ContractRow> unreplicatedOnly(Backing backing) {
+        return Stream.of(new ContractRow("flag", backing, "Flag.timeout", (client, name, _) -> {
+            var flag = FlagType.TYPE.open(client.opener, name);
+            return new Opened(flag::close, () -> flag.get().raise());
+        }), new ContractRow("lock", backing, "", (client, name, _) -> {
+            RemoteLock lock = client.lock(name);
+            return new Opened(lock::close, () -> {
+                lock.lock();
+                lock.unlock();
+            });
+        }), new ContractRow("arena", backing, "ArenaBuilder.timeout", (client, name, _) -> {
+            RemoteArena arena = client.arena().named(name).residentBytes(64 << 10).open();
+            return new Opened(arena, () -> {
+                arena.setRoot(arena.root() == 0 ? arena.malloc(Long.BYTES) : arena.root());
+                arena.putLong(arena.root(), VALUES.incrementAndGet());
+                arena.flush();
+            });
+        }));
+    }
+
+    Opened open(Leasehold client, String name) {
+        return opening.open(client, name, Codec.BYTES);
+    }
+
+    boolean is(String... types) {
+        return List.of(types).contains(type);
+    }
+
+    @Override
+    public String toString() {
+        return type + " on " + backing;
+    }
+}

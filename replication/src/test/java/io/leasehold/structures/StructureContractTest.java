@@ -1,0 +1,350 @@
+package io.leasehold.structures;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.common.collect.Maps;
+import io.leasehold.lease.Cluster;
+import io.leasehold.lease.LeaseConflictException;
+import io.leasehold.lease.LeaseException;
+import io.leasehold.lease.MemoryNode;
+import io.leasehold.lease.NoSuchNameException;
+import io.leasehold.lease.NodeOptions;
+import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.lease.Session;
+import io.leasehold.lease.SessionOptions;
+import io.leasehold.rdma.DeviceOptions;
+import io.leasehold.rdma.Link;
+import io.leasehold.replication.TestCluster;
+import io.leasehold.structures.ContractRow.Backing;
+import io.leasehold.structures.ContractRow.Opened;
+import io.leasehold.structures.internal.inventory.StructureTypes;
+import io.leasehold.structures.internal.retry.Pacing;
+import io.leasehold.structures.internal.retry.SystemSources;
+import io.leasehold.structures.internal.retry.TimeLimit;
+import io.leasehold.structures.internal.type.HeapType;
+import io.leasehold.structures.internal.type.Opener;
+import io.leasehold.structures.internal.type.StructureType;
+import io.leasehold.testkit.Await;
+import io.leasehold.testsupport.Relay;
+import java.io.IOException;
+import java.lang.ref.WeakReference;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
+import java.util.random.RandomGenerator;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// What all kinds of structure promise, on each backing that they have.
+@Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+final class StructureContractTest {
+    private static final List<StructureType> TYPES = Stream.concat(Stream.of(FlagType.TYPE), StructureTypes.ALL.stream()).toList();
+    private static final SessionOptions TCP = SessionOptions.defaults().withDevice(DeviceOptions.soft().withLinks(Link.TCP));
+    private static final long TIMEOUT_NANOS = TimeLimit.DEFAULT.length().toNanos();
+    private static final List<MemoryNode> NODES = new ArrayList<>();
+    private static final List<Relay> RELAYS = new ArrayList<>();
+    private static final Map<Backing, Session> SESSIONS = new EnumMap<>(Backing.class);
+    private static final AtomicInteger NAMES = new AtomicInteger();
+    private static TestCluster durable;
+
+    private final String name = "it" + NAMES.incrementAndGet();
+    private final Skipping time = new Skipping();
+
+    /// The system's time, except that the pauses of one thread pass at once.
+    private static final class Skipping implements Pacing {
+        final AtomicLong skippedNanos = new AtomicLong();
+        volatile Thread hurried;
+
+        @Override
+        public LongSupplier clock() {
+            return () -> System.nanoTime() + skippedNanos.get();
+        }
+
+        @Override
+        public RandomGenerator random() {
+            return SystemSources.PACING.random();
+        }
+
+        @Override
+        public void pause(long nanos) {
+            if (Thread.currentThread().equals(hurried)) {
+                skippedNanos.addAndGet(nanos);
+            } else {
+                SystemSources.PACING.pause(nanos);
+            }
+        }
+    }
+
+    @BeforeAll
+    static void start(@TempDir Path root) throws IOException {
+        for (int node = 0; node < 2; node++) {
+            NODES.add(MemoryNode.start(NodeOptions.ofMemory(256 << 20).withNode(node)));
+            RELAYS.add(new Relay(NODES.getLast().address().port()));
+        }
+        durable = new TestCluster(root, 1, NodeOptions.ofMemory(256 << 20));
+        SESSIONS.put(Backing.NODE, Session.connect(RELAYS.getFirst().address(), TCP));
+        SESSIONS.put(Backing.CLUSTER, Session.connect(Cluster.parse(RELAYS.getFirst().address() + "," + RELAYS.getLast().address()), TCP));
+        SESSIONS.put(Backing.REPLICATED, Session.connect(durable.addresses().getFirst(), TCP));
+    }
+
+    @AfterAll
+    static void stop() throws IOException {
+        SESSIONS.values().forEach(Session::close);
+        durable.close();
+        for (Relay relay : RELAYS) {
+            relay.close();
+        }
+        NODES.forEach(MemoryNode::close);
+    }
+
+    private static Leasehold client(Backing backing, Pacing pacing) {
+        return new Leasehold(new Opener(() -> SESSIONS.get(backing), pacing, TYPES), () -> { });
+    }
+
+    static Stream<ContractRow> rows() {
+        return ContractRow.all();
+    }
+
+    /// A client has one handle of a lock, and an arena has one opener. Neither shares the names of the other kinds.
+    static Stream<ContractRow> sharedRows() {
+        return rows().filter(row -> !row.is("lock", "arena"));
+    }
+
+    static Stream<ContractRow> rowsWithCodecs() {
+        return rows().filter(row -> row.is("map", "queue", "sorted-map"));
+    }
+
+    static Stream<ContractRow> rowsWithUpdates() {
+        return rows().filter(row -> row.is("map", "counter", "sorted-map"));
+    }
+
+    static Stream<ContractRow> rowsWithFutures() {
+        return rows().filter(row -> row.is("map", "queue"));
+    }
+
+    @Test
+    void eachTypeHasARow() {
+        assertThat(rows().map(ContractRow::type)).hasSameElementsAs(TYPES.stream().map(StructureType::name).toList());
+    }
+
+    @Test
+    void noTwoTypesClaimOneRoot() {
+        var roots = TYPES.stream().filter(HeapType.class::isInstance).map(type -> ((HeapType) type).root()).toList();
+        assertThat(roots).hasSizeGreaterThan(3).allSatisfy(root -> assertThat(roots)
+                .filteredOn(other -> other.claims(root.format(), 0) || other.bytes().isConnected(root.bytes())).containsExactly(root));
+    }
+
+    @ParameterizedTest
+    @MethodSource("rows")
+    void itIsListedDescribedAndDestroyed(ContractRow row) throws Exception {
+        try (Leasehold client = client(row.backing(), time)) {
+            Opened opened = row.open(client, name);
+            opened.write().run();
+            if (row.is("lock")) {
+                client.lock(name).lock();
+            } else if (row.is("arena")) {
+                opened.handle().close();
+            }
+            StructureInfo info = client.describe(name).orElseThrow();
+            assertThat(info.type()).isEqualTo(row.type());
+            assertThat(info.kind()).hasToString(Map.of("flag", "other", "arena", "memory").getOrDefault(row.type(), row.type()));
+            assertThat(info.replicas()).isEqualTo(row.backing() == Backing.REPLICATED ? 1 : 0);
+            assertThat(info.parts().isEmpty()).isNotEqualTo(row.is("arena"));
+            assertThat(client.list()).filteredOn(one -> one.name().equals(name)).map(StructureInfo::type).containsExactly(row.type());
+
+            client.destroy(info);
+            assertThat(client.describe(name)).isEmpty();
+            assertThat(client.list()).noneMatch(one -> one.name().equals(name) || info.parts().contains(one.name()));
+        }
+    }
+
+    @ParameterizedTest
+    @MethodSource("rows")
+    void aClosedHandleIsRefused(ContractRow row) throws Exception {
+        try (Leasehold client = client(row.backing(), time)) {
+            Opened opened = row.open(client, name);
+            opened.handle().close();
+            assertThatIllegalStateException().isThrownBy(opened.write()::run).withMessageContaining("closed");
+        }
+    }
+
+    @ParameterizedTest
+    @MethodSource("sharedRows")
+    void handlesOfOneNameEndOneByOne_andNoneReachesALaterStructure(ContractRow row) throws Exception {
+        try (Leasehold client = client(row.backing(), time); Leasehold other = client(row.backing(), time)) {
+            Opened closed = row.open(client, name);
+            Opened kept = row.open(client, name);
+            closed.handle().close();
+            closed.handle().close();
+            assertThatIllegalStateException().isThrownBy(closed.write()::run);
+            kept.write().run();
+
+            other.destroy(other.describe(name).orElseThrow());
+            row.open(client, name).write().run();
+            assertThatThrownBy(kept.write()::run).isInstanceOf(NoSuchNameException.class);
+        }
+    }
+
+    @ParameterizedTest
+    @MethodSource("sharedRows")
+    void aWrongKindIsRefused(ContractRow row) {
+        try (Leasehold client = client(row.backing(), time)) {
+            Opened right = row.open(client, name);
+            assertThat(sharedRows().filter(other -> other.backing() == row.backing() && !other.is(row.type()))).isNotEmpty()
+                    .allSatisfy(other -> assertThatIllegalArgumentException().isThrownBy(() -> other.open(client, name))
+                            .withMessageMatching(("'" + name + "' is an? " + row.type() + ", not an? " + other.type()).replace('-', ' ')));
+            right.write().run();
+        }
+    }
+
+    @ParameterizedTest
+    @MethodSource("rowsWithCodecs")
+    void aWrongCodecIsRefused(ContractRow row) {
+        try (Leasehold client = client(row.backing(), time)) {
+            row.open(client, name);
+            assertThatIllegalArgumentException().isThrownBy(() -> row.opening().open(client, name, Codec.raw("other")))
+                    .withMessageMatching("'" + name + "' was created with the codecs .*bytes], not .*other]");
+        }
+    }
+
+    /// Checks that the operation fails without effect after one timeout, and names its own setting and no other.
+    private void assertGivesUp(ContractRow row, Class<? extends LeaseException> expected, Runnable operation) {
+        long startNanos = time.clock().getAsLong();
+        long skippedNanos = time.skippedNanos.get();
+        assertThatThrownBy(operation::run, "%s", row).isInstanceOfSatisfying(expected, failure -> {
+            assertThat(failure.effect()).isEqualTo(LeaseException.Effect.NONE);
+            assertThat(failure.isRetryable()).isTrue();
+            assertThat(Pattern.compile("\\w+\\.timeout").matcher(failure.getMessage()).results().map(found -> found.group())
+                    .collect(Collectors.joining())).as("%s", failure).isEqualTo(row.setting());
+        });
+        assertThat(time.clock().getAsLong() - startNanos).as("%s", row).isGreaterThanOrEqualTo(TIMEOUT_NANOS);
+        assertThat(time.skippedNanos.get() - skippedNanos).as("%s", row).isLessThanOrEqualTo(TIMEOUT_NANOS * 5 / 4);
+    }
+
+    @ParameterizedTest
+    @MethodSource("rowsWithUpdates")
+    void endlessContentionEndsAsAConflict(ContractRow row) {
+        try (Leasehold client = client(row.backing(), time); Leasehold other = client(row.backing(), SystemSources.PACING)) {
+            Opened loser = row.open(client, name);
+            Opened rival = row.open(other, name);
+            assertGivesUp(row, LeaseConflictException.class, () -> loser.update().accept(() -> {
+                rival.write().run();
+                assertThat(time.skippedNanos.addAndGet(TIMEOUT_NANOS / 10)).isLessThan(3 * TIMEOUT_NANOS);
+            }));
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void anOutageEndsEachOperationAfterOneTimeout_andTheHandlesSurviveIt(Backing backing) {
+        try (Leasehold client = client(backing, time)) {
+            Map<ContractRow, Opened> all = Maps.toMap(ContractRow.on(backing).toList(), row -> row.open(client, name + row.type()));
+            all.values().forEach(opened -> opened.write().run());
+            var ends = SESSIONS.entrySet().stream().filter(one -> (one.getKey() == Backing.REPLICATED) == (backing == Backing.REPLICATED))
+                    .flatMap(one -> parts(one.getValue())).map(Session::whenEnded).toList();
+            if (backing == Backing.REPLICATED) {
+                durable.stop(0);
+            } else {
+                RELAYS.forEach(Relay::cut);
+            }
+            try {
+                // A change that is in flight when its session ends would be in doubt.
+                ends.forEach(CompletableFuture::join);
+                time.hurried = Thread.currentThread();
+                all.forEach((row, opened) -> assertGivesUp(row, NodeUnavailableException.class, opened.write()));
+            } finally {
+                time.hurried = null;
+                RELAYS.forEach(Relay::restore);
+                if (backing == Backing.REPLICATED) {
+                    durable.start(0);
+                }
+                SESSIONS.values().forEach(session -> assertThat(parts(session)).allMatch(Session::isOpen));
+            }
+            all.values().forEach(opened -> opened.write().run());
+        }
+    }
+
+    private static Stream<Session> parts(Session session) {
+        return session.nodes().stream().map(node -> session.on(node).successor(TestCluster.LONG));
+    }
+
+    @ParameterizedTest
+    @MethodSource("rowsWithFutures")
+    void callbacksThatBlockStarveNoOtherFuture(ContractRow row) throws InterruptedException {
+        try (Leasehold client = client(row.backing(), time)) {
+            Opened opened = row.open(client, name);
+            Thread caller = Thread.currentThread();
+            CompletableFuture<Void> gate = new CompletableFuture<>();
+            List<CompletableFuture<?>> blocked = new ArrayList<>();
+            while (blocked.size() < 48) {
+                CountDownLatch called = new CountDownLatch(1);
+                CompletableFuture<?> next = opened.async().get().thenRun(() -> {
+                    called.countDown();
+                    if (!Thread.currentThread().equals(caller)) {
+                        gate.join();
+                        opened.async().get().join();
+                    }
+                });
+                called.await();
+                if (!next.isDone()) {
+                    blocked.add(next);
+                }
+            }
+            gate.complete(null);
+            assertThat(CompletableFuture.allOf(blocked.toArray(CompletableFuture[]::new))).succeedsWithin(TestCluster.LONG);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"map", "queue", "counter", "flag"})
+    void aFurtherHandleTakesNoLeasesOfItsOwn(String type) {
+        ContractRow row = ContractRow.on(Backing.NODE).filter(one -> one.is(type)).findAny().orElseThrow();
+        try (Session session = Session.connect(NODES.getFirst().address(), TCP);
+                Leasehold client = new Leasehold(new Opener(() -> session, time, TYPES), () -> { })) {
+            Stream.generate(() -> row.open(client, name)).limit(100).toList().forEach(opened -> opened.write().run());
+            assertThat(session.counts().grants()).isLessThan(30);
+        }
+    }
+
+    /// All that works for a handle refers to its pacing, so that shows whether a timer or a session has kept any of it.
+    @Test
+    void droppedHandlesGo() {
+        Map<String, WeakReference<?>> left = new HashMap<>();
+        List<Leasehold> clients = new ArrayList<>();
+        rows().filter(row -> !row.is("arena")).forEach(row -> {
+            Pacing pacing = new Skipping();
+            row.open(client(row.backing(), pacing), name + row.type()).write().run();
+            left.put("the store of " + row, new WeakReference<>(pacing));
+            clients.add(client(row.backing(), time));
+            left.put("the handle of " + row, new WeakReference<>(row.open(clients.getLast(), name + row.type()).handle()));
+        });
+        for (int second = 0; second < 60 && !left.isEmpty(); second++) {
+            System.gc();
+            Await.holdsWithin(Duration.ofSeconds(1), () -> left.values().removeIf(one -> one.refersTo(null)) && left.isEmpty());
+        }
+        assertThat(left.keySet()).isEmpty();
+        clients.forEach(Leasehold::close);
+    }
+}

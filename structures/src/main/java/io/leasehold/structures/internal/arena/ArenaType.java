@@ -1,0 +1,30 @@
+package io.leasehold.structures.internal.arena;
+
+import io.leasehold.lease.NamedMemory;
+import io.leasehold.lease.Session;
+import io.leasehold.structures.internal.retry.TimeLimit;
+import io.leasehold.structures.internal.type.Description;
+import io.leasehold.structures.internal.type.Opener;
+import io.leasehold.structures.internal.type.StructureType;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/// The arena among the kinds of structure. It is named memory that has the length of a header, and parts.
+public record ArenaType(String name) implements StructureType {
+    public static final ArenaType TYPE = new ArenaType("arena");
+
+    @Override
+    public Optional<Description> recognise(Session session, NamedMemory memory, Supplier<List<String>> namesAtNodes) {
+        List<String> parts = memory.lengthBytes() != Ownership.HEADER_BYTES ? List.of()
+                : namesAtNodes.get().stream().filter(part -> NamedStore.isPart(part, memory.name(), session)).sorted().toList();
+        return parts.isEmpty() ? Optional.empty()
+                : Optional.of(new Description(this, memory.name(), List.of(), memory.lengthBytes(), Duration.ZERO, parts));
+    }
+
+    @Override
+    public void destroy(Opener opener, String arena) {
+        NamedStore.destroy(new Nodes(opener.session(), TimeLimit.DEFAULT, opener.pacing()), arena, opener.pacing().random());
+    }
+}

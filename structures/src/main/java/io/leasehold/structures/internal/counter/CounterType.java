@@ -1,0 +1,35 @@
+package io.leasehold.structures.internal.counter;
+
+import com.google.common.collect.Range;
+import io.leasehold.structures.Protection;
+import io.leasehold.structures.internal.bytes.ReplicatedBytes;
+import io.leasehold.structures.internal.handle.Share;
+import io.leasehold.structures.internal.memory.leased.LeaseTerms;
+import io.leasehold.structures.internal.replicated.protocol.Spec;
+import io.leasehold.structures.internal.retry.RetryBudget;
+import io.leasehold.structures.internal.type.Description;
+import io.leasehold.structures.internal.type.HandleSettings;
+import io.leasehold.structures.internal.type.HeapType;
+import io.leasehold.structures.internal.type.Heaps;
+import io.leasehold.structures.internal.type.Opener;
+import java.util.List;
+import java.util.Optional;
+
+/// The counter among the kinds of structure.
+public record CounterType(String name, Root root) implements HeapType {
+    public static final CounterType TYPE = new CounterType("counter",
+            new Root(CounterEngine.FORMAT, Range.singleton((long) CounterEngine.ROOT_BYTES), LeaseTerms.DEFAULT));
+
+    public Share<CounterStore> open(Opener opener, String counter, HandleSettings settings) {
+        return opener.open(Description.of(this, counter).withCapacity(Long.BYTES), settings, List.of(),
+                (client, found) -> new CounterStore.Replicated(new ReplicatedBytes(client, found, settings),
+                        () -> new RetryBudget(client.begin("an update of counter '" + counter + "'"))),
+                new Heaps.Use<CounterEngine, CounterStore>(Protection.STRUCTURE, _ -> newRootBytes(),
+                        memory -> CounterEngine.open(memory, counter, settings.timeout()), CounterStore.Direct::new));
+    }
+
+    @Override
+    public Optional<Description> recognise(Spec spec) {
+        return HeapType.super.recognise(spec).map(counter -> counter.withCapacity(0));
+    }
+}

@@ -1,0 +1,33 @@
+package io.leasehold.structures.internal.lock;
+
+import io.leasehold.lease.NamedMemory;
+import io.leasehold.lease.NoSuchNameException;
+import io.leasehold.lease.Session;
+import io.leasehold.lease.internal.names.ReservedNames;
+import io.leasehold.structures.internal.retry.TimeLimit;
+import io.leasehold.structures.internal.type.Description;
+import io.leasehold.structures.internal.type.Opener;
+import io.leasehold.structures.internal.type.StructureType;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/// The lock among the kinds of structure.
+public record LockType(String name) implements StructureType {
+    public static final LockType TYPE = new LockType("lock");
+
+    @Override
+    public Optional<Description> recognise(Session session, NamedMemory memory, Supplier<List<String>> namesAtNodes) {
+        return Optional.of(memory.name()).filter(named -> ReservedNames.isLock(named, memory.lengthBytes()))
+                .map(named -> Description.of(this, named.substring(ReservedNames.LOCK_PREFIX.length())));
+    }
+
+    @Override
+    public void destroy(Opener opener, String lock) {
+        try {
+            opener.destroying(lock, TimeLimit.DEFAULT, now -> now.freeNamed(ReservedNames.LOCK_PREFIX + lock));
+        } catch (NoSuchNameException _) {
+            // The node frees an unused lock at any time, which must not fail a program that tidies up after itself.
+        }
+    }
+}

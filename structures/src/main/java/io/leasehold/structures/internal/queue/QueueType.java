@@ -1,0 +1,68 @@
+package io.leasehold.structures.internal.queue;
+
+import com.google.common.collect.Range;
+import io.leasehold.lease.internal.resident.ResidentMemory;
+import io.leasehold.structures.AccessPath;
+import io.leasehold.structures.Codec;
+import io.leasehold.structures.QueueOptions;
+import io.leasehold.structures.internal.handle.Service;
+import io.leasehold.structures.internal.handle.Share;
+import io.leasehold.structures.internal.handle.StructureCalls;
+import io.leasehold.structures.internal.memory.Memory;
+import io.leasehold.structures.internal.memory.leased.LeaseTerms;
+import io.leasehold.structures.internal.queue.layout.QueueRoot;
+import io.leasehold.structures.internal.queue.layout.QueueShape;
+import io.leasehold.structures.internal.type.Description;
+import io.leasehold.structures.internal.type.HandleSettings;
+import io.leasehold.structures.internal.type.HeapType;
+import io.leasehold.structures.internal.type.Heaps;
+import io.leasehold.structures.internal.type.Opener;
+import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/// The queue among the kinds of structure.
+public record QueueType(String name, Root root) implements HeapType {
+    public static final QueueType TYPE =
+            new QueueType("queue", new Root(QueueShape.FORMAT, Range.singleton((long) QueueShape.ROOT_BYTES), LeaseTerms.PASSING));
+
+    /// Opens a queue. If it exists and the call `isStrict`, it must have been created with `options`.
+    public <E> Share<QueueStore<E>> open(Opener opener, String queue, Codec<E> codec, QueueOptions options, AccessPath path,
+            boolean isStrict, HandleSettings settings) {
+        // A queue that takes the place of this one must have its shape.
+        AtomicReference<@Nullable QueueOptions> first = new AtomicReference<>();
+        Function<Memory, QueueEngine<E>> engines = memory -> {
+            QueueOptions before = first.get();
+            QueueEngine<E> engine = QueueEngine.open(memory, queue, codec, before != null ? before : options, path,
+                    isStrict || before != null);
+            QueueShape stored = engine.shape();
+            first.set(new QueueOptions(options.protection(), stored.capacity(), stored.slots(), stored.delivery(),
+                    Duration.ofNanos(stored.visibilityNanos()), options.timeout()));
+            return engine;
+        };
+        Description wanted = describe(queue, QueueShape.of(options, codec));
+        return opener.<QueueStore<E>>open(wanted, settings.with(QueueRoot.limitOf(options)), List.of(codec, options, path, isStrict),
+                (client, found) -> new ReplicatedQueue<>(client, found, codec, options, isStrict && !found.spec().equals(wanted.spec())),
+                new Heaps.Use<>(options.protection(), _ -> newRootBytes(), engines, calls -> new DirectQueue<>(calls, options.timeout())));
+    }
+
+    @Override
+    public Description describe(String queue, MemorySegment header) {
+        return describe(queue, QueueShape.decode(queue, header));
+    }
+
+    private Description describe(String queue, QueueShape shape) {
+        return new Description(this, queue, List.of(shape.codec()), shape.capacity(),
+                Duration.ofNanos(shape.isAcknowledged() ? shape.visibilityNanos() : 0), List.of());
+    }
+
+    @Override
+    public Optional<Service> serve(byte code, ByteBuffer description, ResidentMemory memory) {
+        return code == StructureCalls.QUEUE ? Optional.of(new QueueService(memory, StructureCalls.getName(description))) : Optional.empty();
+    }
+}

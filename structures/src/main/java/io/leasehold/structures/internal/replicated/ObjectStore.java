@@ -1,0 +1,29 @@
+package io.leasehold.structures.internal.replicated;
+
+import io.leasehold.structures.internal.handle.Share;
+import io.leasehold.structures.internal.replicated.protocol.Answer;
+import io.leasehold.structures.internal.replicated.protocol.Operation;
+import io.leasehold.structures.internal.replicated.protocol.Place;
+import io.leasehold.structures.internal.replicated.protocol.Request;
+import io.leasehold.structures.internal.replicated.protocol.Structure;
+import io.leasehold.structures.internal.retry.Deadline;
+
+/// An object behind a group's log. Thread-safe.
+///
+/// @param trustsClocks whether queries may rely on the leader's clock
+public record ObjectStore(ClusterClient client, Structure structure, boolean trustsClocks) implements Share.Store {
+    public byte[] apply(String what, byte[] operation, boolean isQuery) {
+        Deadline deadline = client.begin(what);
+        Place place = structure.places().getFirst();
+        if (!isQuery) {
+            return client.run(place, new Operation.Invoke(operation), Answer.Data.class, deadline).bytes();
+        }
+        Answer answer = client.ask(place.group(), new Request.Query(place.slot(), trustsClocks, operation), deadline).response().answer();
+        return ClusterClient.expect(answer, Answer.Data.class, deadline).bytes();
+    }
+
+    @Override
+    public void close() {
+        client.close();
+    }
+}

@@ -1,0 +1,28 @@
+package io.leasehold.structures.internal.retry;
+
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongSupplier;
+import java.util.random.RandomGenerator;
+
+/// The one place of this module that asks the system for time and chance.
+public record SystemSources(LongSupplier clock, RandomGenerator random) implements Pacing {
+    /// Thread-safe, since each thread draws from its own.
+    public static final Pacing PACING = new SystemSources(System::nanoTime, () -> ThreadLocalRandom.current().nextLong());
+
+    private static final long PARK_NANOS_MIN = 5_000;
+
+    /// Parks although the thread is interrupted, and keeps that status.
+    @Override
+    public void pause(long nanos) {
+        if (nanos < PARK_NANOS_MIN) {
+            Thread.onSpinWait();
+            return;
+        }
+        boolean wasInterrupted = Thread.interrupted();
+        LockSupport.parkNanos(nanos);
+        if (wasInterrupted) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

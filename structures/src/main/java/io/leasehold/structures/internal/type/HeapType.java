@@ -1,0 +1,50 @@
+package io.leasehold.structures.internal.type;
+
+import com.google.common.collect.Range;
+import io.leasehold.lease.internal.resident.ResidentMemory;
+import io.leasehold.structures.internal.handle.Service;
+import io.leasehold.structures.internal.memory.leased.LeaseTerms;
+import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
+import java.util.Optional;
+
+/// A kind of structure that lives in a heap unless it is replicated. All of them share the names of heaps.
+public interface HeapType extends StructureType {
+    /// The most of a root that [#describe] gets to see.
+    int HEADER_BYTES = 512;
+
+    /// What tells the roots of one kind from those of others.
+    ///
+    /// @param format the first word, which a creator writes last; its lowest byte is a version
+    /// @param bytes the lengths that only this kind has, since they tell it until then
+    /// @param terms of the leases on the heap
+    record Root(long format, Range<Long> bytes, LeaseTerms terms) {
+        public boolean claims(long firstWord, long rootBytes) {
+            return firstWord == 0 ? bytes.contains(rootBytes) : firstWord >>> Byte.SIZE == format >>> Byte.SIZE;
+        }
+    }
+
+    Root root();
+
+    /// Describes a structure by the start of its finished root.
+    ///
+    /// @throws IllegalArgumentException if that is damaged
+    default Description describe(String name, MemorySegment header) {
+        return Description.of(this, name);
+    }
+
+    /// The length of the root that a client creates at a current node, at most.
+    default long newRootBytes() {
+        return root().bytes().lowerEndpoint();
+    }
+
+    /// Opens the resident engine, if a call's description begins with the `code` of this kind.
+    default Optional<Service> serve(byte code, ByteBuffer description, ResidentMemory memory) {
+        return Optional.empty();
+    }
+
+    @Override
+    default void destroy(Opener opener, String name) {
+        opener.heaps().destroy(this, name);
+    }
+}

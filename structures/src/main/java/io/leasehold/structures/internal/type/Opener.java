@@ -1,0 +1,126 @@
+package io.leasehold.structures.internal.type;
+
+import com.google.common.base.Preconditions;
+import io.leasehold.lease.NoSuchNameException;
+import io.leasehold.lease.Session;
+import io.leasehold.structures.internal.handle.Share;
+import io.leasehold.structures.internal.replicated.ClusterClient;
+import io.leasehold.structures.internal.replicated.protocol.Spec;
+import io.leasehold.structures.internal.replicated.protocol.Structure;
+import io.leasehold.structures.internal.retry.Pacing;
+import io.leasehold.structures.internal.retry.Retry;
+import io.leasehold.structures.internal.retry.TimeLimit;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// The way from a client to the structures behind its names. A replicated structure comes before an unreplicated one. Thread-safe.
+public final class Opener implements AutoCloseable {
+    final Share.Table shares = new Share.Table();
+    private final Supplier<Session> session;
+    private final Pacing pacing;
+    private final List<StructureType> types;
+
+    /// @param session always returns the same one, which it may have to connect first
+    public Opener(Supplier<Session> session, Pacing pacing, List<StructureType> types) {
+        this.session = session;
+        this.pacing = pacing;
+        this.types = types;
+    }
+
+    public Session session() {
+        return session.get();
+    }
+
+    public Pacing pacing() {
+        return pacing;
+    }
+
+    public List<StructureType> types() {
+        return types;
+    }
+
+    public Heaps heaps() {
+        return new Heaps(this);
+    }
+
+    /// The catalogue, if the nodes are durable.
+    public Optional<Replication> replication(TimeLimit timeout) {
+        return Optional.of(session()).filter(Session::isDurable).map(own -> new Replication(own, ClusterClient.of(own, timeout, pacing)));
+    }
+
+    /// Opens a structure, or creates it. It always looks the name up, since another client may have destroyed what is open here.
+    ///
+    /// @param options all else on which the store depends; handles share one only if these are equal
+    /// @param plain `null` if the kind is always replicated
+    public <S extends Share.Store> Share<S> open(Description wanted, HandleSettings settings, List<?> options,
+            BiFunction<ClusterClient, Structure, S> replicated, Heaps.@Nullable Use<?, S> plain) {
+        String name = wanted.name();
+        int replicas = settings.replicas();
+        Preconditions.checkArgument(replicas > 0 || settings.partitions() == 1,
+                "partitions need replicas: call replicas(1) or more as well");
+        Preconditions.checkArgument(replicas == 0 || session().isDurable(), "'%s' needs %s durable nodes, and the client's node is not"
+                + " durable; start it with --data, or embed one by Leasehold.embedded(Path)", name, replicas);
+        Replication catalogue = replication(settings.timeout()).orElse(null);
+        Structure found = catalogue == null ? null
+                : (settings.recreates() ? catalogue.find(name) : catalogue.open(wanted, settings)).orElse(null);
+        Preconditions.checkArgument(!settings.recreates() || (found == null && replicas == 0),
+                "recreateIfLost is for unreplicated structures");
+        if (catalogue != null && found != null) {
+            wanted.require(recognise(found.spec()));
+            Preconditions.checkArgument(replicas == 0 || replicas == found.replicas(), "'%s' was created with %s replicas, not %s", name,
+                    found.replicas(), replicas);
+            return shares.of(List.of(catalogue.client().peers().cluster(), found, wanted, settings, options), name,
+                    () -> replicated.apply(catalogue.client(), found));
+        }
+        if (plain == null) {
+            throw NoSuchNameException.of(noReplicated(wanted.type(), name) + "; replicas(…) creates it", null);
+        }
+        return heaps().open(wanted, settings, options, plain);
+    }
+
+    public Description recognise(Spec spec) {
+        return types.stream().flatMap(type -> type.recognise(spec).stream()).findFirst().orElseThrow();
+    }
+
+    /// Destroys the replicated structure `name`, or else the one in the heap of that name.
+    public void destroy(StructureType type, String name) {
+        if (Spec.isName(name) && type.replicatedAs()
+                .flatMap(kind -> replication(TimeLimit.DEFAULT).map(catalogue -> catalogue.destroy(kind, name))).orElse(false)) {
+            return;
+        }
+        if (!(type instanceof HeapType)) {
+            throw NoSuchNameException.of(noReplicated(type, name), null);
+        }
+        type.destroy(this, name);
+    }
+
+    private static String noReplicated(StructureType type, String name) {
+        return "there is no replicated " + type.noun() + " '" + name + "'";
+    }
+
+    /// Applies `step` to a session that is open, and waits for one up to `timeout`.
+    public <T> T connected(String what, TimeLimit timeout, Retry.Policy policy, Function<Session, T> step) {
+        Session own = session();
+        return new Retry(what, timeout, pacing).run(policy, () -> step.apply(own.successor(Duration.ZERO)));
+    }
+
+    /// As [#connected], for a step that must not meet a later structure of the same name.
+    public void destroying(String name, TimeLimit timeout, Consumer<Session> step) {
+        connected("destroying '" + name + "'", timeout, Retry.AT_MOST_ONCE, now -> {
+            step.accept(now);
+            return now;
+        });
+    }
+
+    /// Closes the stores that dropped handles have left open.
+    @Override
+    public void close() {
+        shares.close();
+    }
+}

@@ -1,0 +1,111 @@
+package io.leasehold.structures.internal.type;
+
+import com.google.common.base.Preconditions;
+import io.leasehold.lease.LeaseException;
+import io.leasehold.lease.Session;
+import io.leasehold.structures.ObjectType;
+import io.leasehold.structures.internal.replicated.ClusterClient;
+import io.leasehold.structures.internal.replicated.Peers;
+import io.leasehold.structures.internal.replicated.protocol.Answer;
+import io.leasehold.structures.internal.replicated.protocol.Decoder;
+import io.leasehold.structures.internal.replicated.protocol.Layout;
+import io.leasehold.structures.internal.replicated.protocol.Operation;
+import io.leasehold.structures.internal.replicated.protocol.Place;
+import io.leasehold.structures.internal.replicated.protocol.Request;
+import io.leasehold.structures.internal.replicated.protocol.Spec;
+import io.leasehold.structures.internal.replicated.protocol.Structure;
+import io.leasehold.structures.internal.retry.Deadline;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/// The names in a durable cluster's catalogue, as one client reaches them.
+public record Replication(Session session, ClusterClient client) {
+    public Optional<Structure> find(String name) {
+        return Spec.isName(name) ? find(name, client.begin("looking '" + name + "' up")) : Optional.empty();
+    }
+
+    private Optional<Structure> find(String name, Deadline deadline) {
+        return client.onCatalogue(new Operation.Find(name), deadline).structure();
+    }
+
+    public List<Structure> list() {
+        String what = "listing the structures";
+        // The pages do not go through the log. This entry does, so the leader has all names that exist now.
+        find("", client.begin(what));
+        List<Structure> all = new ArrayList<>();
+        List<Structure> page;
+        do {
+            Deadline deadline = client.begin(what);
+            Request.Body next = new Request.Names(all.isEmpty() ? "" : all.getLast().spec().name());
+            Answer answer = client.ask(Place.CATALOGUE.group(), next, deadline).response().answer();
+            page = Decoder.read(ClusterClient.expect(answer, Answer.Data.class, deadline).bytes(), in -> in.list(Structure::decode));
+        } while (all.addAll(page));
+        return all;
+    }
+
+    /// Finds the structure, and creates it if there is none and replicas were asked for.
+    Optional<Structure> open(Description wanted, HandleSettings settings) {
+        int replicas = settings.replicas();
+        if (replicas == 0) {
+            return find(wanted.name());
+        }
+        Spec spec = wanted.spec();
+        Deadline deadline = client.begin("opening '" + spec.name() + "'");
+        return find(spec.name(), deadline).or(() -> {
+            requireNoVolatile(spec.name(), spec.kind());
+            requireType(client.peers(), spec);
+            List<Integer> candidates = settings.nodes().isEmpty() ? responding(client.peers(), replicas) : settings.nodes();
+            Answer.Listing created = client.onCatalogue(new Operation.Create(spec, replicas, candidates, settings.partitions()), deadline);
+            // This entry tells the followers that the last is committed, so they start their replicas without waiting for a heartbeat.
+            find("", deadline);
+            return created.structure();
+        });
+    }
+
+    /// The active members that respond, if some do not and these suffice; otherwise none, which leaves the choice to the catalogue.
+    private static List<Integer> responding(Peers peers, int replicas) {
+        List<Integer> active = peers.layout().members().stream().filter(Layout.Member::isActive).map(Layout.Member::node).toList();
+        if (active.size() <= replicas) {
+            return List.of();
+        }
+        Map<Integer, Optional<Answer.Status>> statuses = peers.describeAll(active);
+        List<Integer> responding = active.stream().filter(node -> statuses.getOrDefault(node, Optional.empty()).isPresent()).toList();
+        return responding.size() < replicas || responding.equals(active) ? List.of() : responding;
+    }
+
+    /// A group may move to any member, and all of them must be able to read the catalogue.
+    private static void requireType(Peers peers, Spec spec) {
+        List<Integer> lacking = spec.kind().isObject() ? peers.lacking(spec.type()) : List.of();
+        Preconditions.checkArgument(lacking.isEmpty(), "'%s' was not created: the nodes %s lack the type and codecs %s. Put its jar on the"
+                + " class path of each node, and name its class in META-INF/services/%s", spec.name(), lacking, spec.type(),
+                ObjectType.class.getName());
+    }
+
+    /// A replicated structure would hide an unreplicated one from all later clients. One on a node that is down cannot be found.
+    private void requireNoVolatile(String name, Spec.Kind kind) {
+        try {
+            Session now = session.successor(Duration.ZERO);
+            Object _ = kind == Spec.Kind.MEMORY ? now.open(name) : now.openHeap(name);
+        } catch (LeaseException _) {
+            return;
+        }
+        throw new IllegalArgumentException("'" + name + "' exists without replicas; destroy it first, or choose another name");
+    }
+
+    /// Returns false if there is no such structure.
+    boolean destroy(Spec.Kind kind, String name) {
+        String what = "destroying '" + name + "'";
+        Optional<Structure> destroyed = client.onCatalogue(new Operation.Destroy(kind, name), client.begin(what)).structure();
+        for (Place place : destroyed.map(Structure::places).orElse(List.of())) {
+            try {
+                client.run(place, new Operation.Drop(), Answer.Value.class, client.begin(what).waiting(false));
+            } catch (LeaseException _) {
+                // The name is free. The group drops the structure by itself when it has a leader again.
+            }
+        }
+        return destroyed.isPresent();
+    }
+}
