@@ -4,17 +4,18 @@ import com.google.common.base.Preconditions;
 import com.google.common.collect.ImmutableMap;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.StructureInfo;
-import io.leasehold.structures.StructureInfo.Kind;
-import io.leasehold.tools.dump.DumpWriter;
 import io.leasehold.tools.dump.Dumper;
-import io.leasehold.tools.dump.Progress;
 import io.leasehold.tools.dump.Restorer;
+import io.leasehold.tools.types.Item;
+import io.leasehold.tools.types.Progress;
+import io.leasehold.tools.types.Types;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -41,9 +42,8 @@ final class DumpCommands {
                 "%s exists; add --force to replace it", file);
         boolean isOutput = Files.exists(file) && Files.exists(STANDARD_OUTPUT) && Files.isSameFile(file, STANDARD_OUTPUT);
         return io.run(client -> {
-            List<StructureInfo> structures = names == null ? all(io, client)
-                    : names.stream().distinct().map(name -> Client.requireKind(Client.require(client, name),
-                            DumpWriter.KINDS.toArray(Kind[]::new))).toList();
+            List<Item.Structure> structures = names == null ? all(io, client)
+                    : names.stream().flatMap(name -> withParts(client, Client.require(client, name))).distinct().toList();
             Progress progress = new Progress(io::note, System::nanoTime);
             new Dumper(client, InstantSource.system(), progress).write(structures, file);
             if (isOutput) {
@@ -55,18 +55,26 @@ final class DumpCommands {
         });
     }
 
-    private static List<StructureInfo> all(Client io, Leasehold client) {
+    private static Stream<Item.Structure> withParts(Leasehold client, StructureInfo info) {
+        Preconditions.checkArgument(info.parts().isEmpty() || !client.session().isOfCluster(),
+                "a dump cannot hold the %s, whose parts lie on the single nodes of a cluster", info);
+        return Stream.concat(Stream.of(info), info.parts().stream().map(part -> Client.require(client, part)))
+                .map(one -> Types.of(one).orElseThrow(() -> new IllegalArgumentException("a dump cannot hold the " + one)));
+    }
+
+    private static List<Item.Structure> all(Client io, Leasehold client) {
         List<StructureInfo> all;
         try {
             all = client.list();
         } catch (UnsupportedOperationException e) {
             throw new IllegalArgumentException(e.getMessage() + "; name the structures after the file", e);
         }
-        all.stream().filter(info -> info.kind() == Kind.OTHER).forEach(info -> io.note("leaves out '" + info.name()
+        all.stream().filter(info -> info.type().equals("other")).forEach(info -> io.note("leaves out '" + info.name()
                 + "', which is no structure; if it is part of a cluster's, give all nodes of the cluster"));
-        all.stream().filter(info -> info.kind() == Kind.OBJECT).forEach(info -> io.note("leaves out the "
-                + info + ", because a dump cannot hold it; back up the nodes' data directories"));
-        return all.stream().filter(info -> DumpWriter.KINDS.contains(info.kind())).toList();
+        all.stream().filter(info -> Types.of(info).isEmpty() && !List.of("other", "lock").contains(info.type()))
+                .forEach(info -> io.note("leaves out the " + info + ", because a dump cannot hold it;"
+                        + " back up the nodes' data directories"));
+        return all.stream().flatMap(info -> Types.of(info).stream()).toList();
     }
 
     @Command(name = "restore", mixinStandardHelpOptions = true,

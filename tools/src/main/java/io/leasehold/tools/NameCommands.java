@@ -1,10 +1,9 @@
 package io.leasehold.tools;
 
-import io.leasehold.structures.Codec;
-import io.leasehold.structures.KeyOrder;
 import io.leasehold.structures.QueueOptions;
 import io.leasehold.structures.StructureInfo;
 import io.leasehold.structures.StructureInfo.Kind;
+import io.leasehold.tools.types.Types;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -22,9 +21,8 @@ final class NameCommands {
         Map<String, Object> fields = new LinkedHashMap<>();
         fields.put("name", info.name());
         fields.put("kind", info.kind().toString());
-        if (info.kind() == Kind.OBJECT) {
-            fields.put("type", info.codecs().getFirst());
-        }
+        // Scripts for 0.2.0 find the name of an object's own type in this field.
+        fields.put("type", info.kind() == Kind.OBJECT ? info.codecs().getFirst() : info.type());
         fields.put("codecs", codecsOf(info));
         fields.put("replicas", info.replicas());
         if (info.partitions() > 1) {
@@ -70,15 +68,7 @@ final class NameCommands {
         return io.run(client -> {
             StructureInfo info = Client.require(client, name);
             Map<String, Object> fields = fields(info);
-            List<Codec<byte[]>> codecs = info.codecs().stream().map(Codec::raw).toList();
-            switch (info.kind()) {
-                case MAP -> fields.put("size", client.map(name, codecs.getFirst(), codecs.getLast()).open().mappingCount());
-                case QUEUE -> fields.put("size", client.queue(name, codecs.getFirst()).open().size());
-                case COUNTER -> fields.put("value", client.counter(name).open().get());
-                case SORTED_MAP -> fields.put("size", client.sortedMap(name, KeyOrder.raw(info.codecs().getFirst()), codecs.getLast())
-                        .open().mappingCount());
-                case MEMORY, LOCK, OTHER, OBJECT -> { }
-            }
+            Types.of(info).ifPresent(structure -> fields.putAll(structure.contents().size(client, structure)));
             if (io.isJson()) {
                 io.print(fields, 0);
             } else {

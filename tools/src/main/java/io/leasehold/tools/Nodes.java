@@ -4,6 +4,7 @@ import com.google.common.base.Preconditions;
 import com.google.common.collect.Comparators;
 import io.leasehold.lease.Cluster;
 import io.leasehold.lease.Discovery;
+import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.EndpointAddress;
@@ -57,7 +58,7 @@ final class Nodes {
     record Connection(Leasehold client, @Nullable Cluster cluster) implements AutoCloseable {
         @Override
         public void close() {
-            try (cluster) {
+            try (cluster; Session _ = client.session()) {
                 client.close();
             }
         }
@@ -75,9 +76,11 @@ final class Nodes {
             Tls tls = credentials.tls();
             SessionOptions options = credentials.options(tls, "").withDevice(DeviceOptions.parse(device.isEmpty() ? provider : device))
                     .withSpareQueuePairs(1);
-            Leasehold.Builder builder = Leasehold.builder().tls(tls)
-                    .options(options.withTimeouts(timeout, Comparators.max(timeout, options.requestTimeout())));
-            return new Connection((found == null ? builder.nodes(String.join(",", addresses)) : builder.cluster(found)).connect(), found);
+            SessionOptions timed = options.withTimeouts(timeout, Comparators.max(timeout, options.requestTimeout()));
+            Cluster nodes = found != null ? found : Cluster.parse(String.join(",", addresses), timed);
+            // A session fails at once where no node listens, whereas a client's builder would wait for one.
+            return new Connection(Leasehold.on(found == null && nodes.members().size() == 1
+                    ? Session.connect(nodes.member(0).address(), timed, tls) : Session.connect(nodes, timed, tls)), found);
         } catch (RuntimeException e) {
             try (found) {
                 throw e;

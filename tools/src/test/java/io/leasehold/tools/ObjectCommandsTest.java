@@ -6,9 +6,9 @@ import io.leasehold.structures.Codec;
 import io.leasehold.structures.KeyOrder;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.RemoteArena;
-import io.leasehold.structures.StructureInfo.Kind;
 import io.leasehold.tools.dump.DumpWriter;
-import io.leasehold.tools.dump.Item;
+import io.leasehold.tools.types.Item;
+import io.leasehold.tools.types.Types;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -55,7 +55,8 @@ final class ObjectCommandsTest {
                 arena.putLong(arena.root(), 777);
             }
             Path dump = root.resolve("all.dump");
-            shell.ok("dump", dump);
+            assertThat(shell.ok("info", "heap")).contains("kind: memory", "type: arena");
+            shell.ok("dump", dump, "heap");
             shell.ok("destroy", "heap");
             assertThat(client.list()).isEmpty();
             shell.ok("restore", dump, "--replicas", "1");
@@ -72,7 +73,8 @@ final class ObjectCommandsTest {
         Path dump = root.resolve("twice.dump");
         try (OutputStream out = Files.newOutputStream(dump)) {
             DumpWriter writer = new DumpWriter(out);
-            List.of(1, 0).forEach(replicas -> writer.write(new Item.Structure(Kind.MEMORY, "m", List.of(), 8, Duration.ZERO, replicas, 1)));
+            List.of(1, 0).forEach(replicas -> writer.write(
+                    new Item.Structure(Types.MEMORY, "m", List.of(), 8, Duration.ZERO, replicas, 1)));
             writer.finish();
         }
         try (Shell.Node node = Shell.Node.start("--data", root.resolve("data"))) {

@@ -5,7 +5,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.google.common.base.Utf8;
 import com.google.common.hash.Hashing;
 import com.google.common.hash.HashingInputStream;
-import io.leasehold.structures.StructureInfo.Kind;
+import io.leasehold.tools.types.Contents;
+import io.leasehold.tools.types.Item;
+import io.leasehold.tools.types.Types;
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
 import java.io.EOFException;
@@ -87,10 +89,6 @@ public final class DumpReader {
         }
     }
 
-    private static boolean hasEntries(Kind kind) {
-        return kind == Kind.MAP || kind == Kind.SORTED_MAP;
-    }
-
     private Item item(int type) throws IOException {
         Item.Structure owner = current;
         if (type == DumpWriter.STRUCTURE) {
@@ -98,28 +96,29 @@ public final class DumpReader {
             current = structure();
             return current;
         }
-        check(owner != null && type == (hasEntries(owner.kind()) ? DumpWriter.ENTRY : DumpWriter.PIECE), "a record is out of place");
+        check(owner != null && type == (owner.contents().codecs() == 2 ? DumpWriter.ENTRY : DumpWriter.PIECE),
+                "a record is out of place");
         if (type == DumpWriter.ENTRY) {
             return new Item.Entry(bytes(length(KEY_BYTES_MAX)), bytes(length(VALUE_BYTES_MAX)), in.readLong());
         }
         int length = length(VALUE_BYTES_MAX);
-        Kind kind = Objects.requireNonNull(owner).kind();
         filled += length;
-        check(kind == Kind.QUEUE || (kind == Kind.COUNTER ? length == Long.BYTES : filled <= owner.capacity()), "a piece does not fit");
+        check(Objects.requireNonNull(owner).contents().allowsPiece(length, filled, owner.capacity()), "a piece does not fit");
         return new Item.Bytes(bytes(length));
     }
 
     private Item.Structure structure() throws IOException {
         int code = in.readUnsignedByte();
-        check(code >= 1 && code <= DumpWriter.KINDS.size(), "a structure is of no known kind");
-        Kind kind = DumpWriter.KINDS.get(code - 1);
+        check(code >= 1 && code <= Types.ALL.size(), "a structure is of no known kind");
+        Contents kind = Types.ALL.get(code - 1);
         String name = text(NAME_BYTES_MAX);
-        List<String> codecs = hasEntries(kind) ? List.of(text(CODEC_BYTES_MAX), text(CODEC_BYTES_MAX))
-                : kind == Kind.QUEUE ? List.of(text(CODEC_BYTES_MAX)) : List.of();
+        List<String> codecs = new ArrayList<>();
+        while (codecs.size() < kind.codecs()) {
+            codecs.add(text(CODEC_BYTES_MAX));
+        }
         Item.Structure read = new Item.Structure(kind, name, codecs, in.readLong(), Duration.ofNanos(in.readLong()), in.readInt(),
                 in.readInt());
-        boolean hasCapacity = kind == Kind.QUEUE || kind == Kind.MEMORY;
-        check(read.capacity() >= (hasCapacity ? 1 : 0) && (kind != Kind.QUEUE || read.capacity() <= Integer.MAX_VALUE)
+        check(kind.allowsCapacity(read.capacity())
                 && !read.visibility().isNegative() && read.replicas() >= 0 && read.partitions() >= 1 && read.partitions() <= PARTITIONS_MAX,
                 "a setting of a structure is out of range");
         return read;

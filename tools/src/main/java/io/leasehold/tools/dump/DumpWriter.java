@@ -4,13 +4,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.hash.Hashing;
 import com.google.common.hash.HashingOutputStream;
-import io.leasehold.structures.StructureInfo.Kind;
+import io.leasehold.tools.types.Item;
+import io.leasehold.tools.types.Types;
 import java.io.BufferedOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
-import java.util.List;
 
 /// Writes the dump format 1. Numbers are big-endian, and `bytes` is an i32 with that many bytes.
 ///
@@ -29,8 +29,6 @@ public final class DumpWriter {
     static final int STRUCTURE = 1;
     static final int ENTRY = 2;
     static final int PIECE = 3;
-    /// What a dump can hold, by the codes from 1.
-    public static final List<Kind> KINDS = List.of(Kind.MAP, Kind.QUEUE, Kind.COUNTER, Kind.MEMORY, Kind.SORTED_MAP);
 
     private final OutputStream buffered;
     private final HashingOutputStream digested;
@@ -70,7 +68,7 @@ public final class DumpWriter {
 
     private void writeStructure(Item.Structure structure) throws IOException {
         out.writeByte(STRUCTURE);
-        out.writeByte(KINDS.indexOf(structure.kind()) + 1);
+        out.writeByte(Types.ALL.indexOf(structure.contents()) + 1);
         writeBytes(structure.name().getBytes(UTF_8));
         for (String codec : structure.codecs()) {
             writeBytes(codec.getBytes(UTF_8));

@@ -3,24 +3,16 @@ package io.leasehold.tools.dump;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.base.Preconditions;
-import com.google.common.primitives.Longs;
 import io.leasehold.lease.OutcomeUnknownException;
-import io.leasehold.structures.Codec;
-import io.leasehold.structures.CounterBuilder;
-import io.leasehold.structures.KeyOrder;
 import io.leasehold.structures.Leasehold;
-import io.leasehold.structures.MapBatch;
-import io.leasehold.structures.MapOptions;
 import io.leasehold.structures.Members;
-import io.leasehold.structures.QueueBuilder;
-import io.leasehold.structures.QueueOptions;
 import io.leasehold.structures.RemoteArena;
-import io.leasehold.structures.RemoteAtomicLong;
-import io.leasehold.structures.RemoteHashMap;
-import io.leasehold.structures.RemoteQueue;
-import io.leasehold.structures.RemoteSortedMap;
 import io.leasehold.structures.StructureInfo;
 import io.leasehold.structures.StructureInfo.Kind;
+import io.leasehold.tools.types.Contents;
+import io.leasehold.tools.types.Item;
+import io.leasehold.tools.types.Progress;
+import io.leasehold.tools.types.Types;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -28,19 +20,14 @@ import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -49,8 +36,6 @@ public final class Restorer {
     private static final int BATCH_ITEMS = 1024;
     private static final int BATCH_BYTES = 4 << 20;
     private static final int REPLICATED_NAME_BYTES_MAX = 200;
-    /// A load outlasts a fail-over, and a snapshot on a busy node.
-    private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
     private final Leasehold client;
     private final InstantSource clock;
@@ -61,11 +46,7 @@ public final class Restorer {
     private final Set<Item.Structure> ofArenas = new HashSet<>();
     private long batchBytes;
     private Item.@Nullable Structure current;
-    private @Nullable Target target;
-
-    /// A structure that is being filled.
-    private record Target(Consumer<List<Item>> fill, Runnable close) {
-    }
+    private Contents.@Nullable Target target;
 
     /// @param replicas for all structures; empty for as many as each had
     /// @param replaces whether to destroy a structure that has the name of one in the dump
@@ -119,7 +100,7 @@ public final class Restorer {
 
     /// An arena finds only unreplicated memory, and would open as a new and empty one otherwise.
     private void findArenas(List<Item.Structure> structures) {
-        Map<String, Item.Structure> memories = structures.stream().filter(one -> one.kind() == Kind.MEMORY && one.replicas() == 0)
+        Map<String, Item.Structure> memories = structures.stream().filter(one -> isMemory(one) && one.replicas() == 0)
                 .collect(Collectors.toMap(Item.Structure::name, one -> one, (first, _) -> first));
         memories.forEach((name, part) -> RemoteArena.ownerOfPart(name).map(memories::get)
                 .ifPresent(header -> ofArenas.addAll(List.of(header, part))));
@@ -138,7 +119,7 @@ public final class Restorer {
             int wanted = replicasOf(structure);
             Preconditions.checkArgument(wanted <= durable, "the %s needs %s durable nodes, and there are %s; see --replicas", structure,
                     wanted, durable);
-            Preconditions.checkArgument(wanted > 0 || structure.kind() != Kind.SORTED_MAP, "the %s needs a replica; see --replicas",
+            Preconditions.checkArgument(wanted > 0 || !structure.contents().needsReplica(), "the %s needs a replica; see --replicas",
                     structure);
             Preconditions.checkArgument(wanted == 0 || structure.name().getBytes(UTF_8).length <= REPLICATED_NAME_BYTES_MAX,
                     "the name of the %s is too long for replicas", structure);
@@ -156,14 +137,18 @@ public final class Restorer {
         }
     }
 
+    private static boolean isMemory(Item.Structure structure) {
+        return structure.contents().equals(Types.MEMORY);
+    }
+
     private boolean isPlainMemory(Item.Structure structure) {
-        return structure.kind() == Kind.MEMORY && replicasOf(structure) == 0;
+        return isMemory(structure) && replicasOf(structure) == 0;
     }
 
     /// What would be in the way of a structure.
     private Optional<StructureInfo> rivalOf(Item.Structure structure) {
         return client.describe(structure.name()).filter(found -> found.kind() != Kind.LOCK
-                && (found.replicas() > 0 || (found.kind() == Kind.MEMORY) == (structure.kind() == Kind.MEMORY)));
+                && (found.replicas() > 0 || (found.kind() == Kind.MEMORY) == isMemory(structure)));
     }
 
     private void take(Item item) {
@@ -174,7 +159,7 @@ public final class Restorer {
             if (replaces) {
                 rivalOf(structure).ifPresent(this::destroy);
             }
-            target = open(structure, replicasOf(structure));
+            target = structure.contents().restore(new Contents.Job(client, clock, progress), structure, replicasOf(structure));
             return;
         }
         batch.add(item);
@@ -187,14 +172,14 @@ public final class Restorer {
     /// Destroying a whole arena would also free those of its parts that this restore has made already.
     private void destroy(StructureInfo rival) {
         if (rival.kind() == Kind.MEMORY && rival.replicas() == 0) {
-            client.session().successor(TIMEOUT).freeNamed(rival.name());
+            client.session().successor(Contents.LOAD_TIMEOUT).freeNamed(rival.name());
         } else {
             client.destroy(rival);
         }
     }
 
     private void flush() {
-        Objects.requireNonNull(target).fill.accept(batch);
+        Objects.requireNonNull(target).fill().accept(batch);
         batch.clear();
         batchBytes = 0;
     }
@@ -202,90 +187,7 @@ public final class Restorer {
     private void finishTarget() {
         if (target != null) {
             flush();
-            target.close.run();
-        }
-    }
-
-    private static List<byte[]> bytesOf(List<Item> items) {
-        return items.stream().map(item -> ((Item.Bytes) item).bytes()).toList();
-    }
-
-    private Target open(Item.Structure structure, int copies) {
-        return switch (structure.kind()) {
-            case MAP -> openMap(structure, copies);
-            case SORTED_MAP -> openSortedMap(structure, copies);
-            case QUEUE -> openQueue(structure, copies);
-            case COUNTER -> {
-                CounterBuilder builder = client.counter(structure.name()).timeout(TIMEOUT);
-                RemoteAtomicLong counter = (copies == 0 ? builder : builder.replicas(copies)).open();
-                yield new Target(items -> bytesOf(items).forEach(value -> counter.set(Longs.fromByteArray(value))),
-                        counter::close);
-            }
-            case MEMORY -> {
-                Pieces memory = new Pieces(client, structure.name(), structure.capacity(), copies);
-                AtomicLong offset = new AtomicLong();
-                yield new Target(items -> bytesOf(items).forEach(piece -> memory.writeUnlessZero(offset.getAndAdd(piece.length),
-                        piece)), () -> { });
-            }
-            case LOCK, OTHER, OBJECT -> throw new IllegalStateException("no dump holds the " + structure);
-        };
-    }
-
-    private Target openMap(Item.Structure structure, int copies) {
-        var builder = client.map(structure.name(), Codec.raw(structure.codecs().getFirst()), Codec.raw(structure.codecs().getLast()))
-                .options(MapOptions.defaults().withLocationCacheEntries(0)).timeout(TIMEOUT);
-        RemoteHashMap<byte[], byte[]> map = (copies == 0 ? builder : builder.replicas(copies).partitions(structure.partitions())).open();
-        return new Target(items -> {
-            MapBatch<byte[], byte[]> sets = map.batch();
-            for (Item item : items) {
-                Item.Entry entry = (Item.Entry) item;
-                long now = clock.millis();
-                if (entry.expiryMillis() == 0 || entry.expiryMillis() > now) {
-                    sets.set(entry.key(), entry.value(),
-                            Duration.ofMillis(Math.min(entry.expiryMillis() == 0 ? 0 : entry.expiryMillis() - now,
-                            MapOptions.TIME_TO_LIVE_MAX.toMillis())));
-                } else {
-                    progress.countExpired();
-                }
-            }
-            sets.load();
-        }, map::close);
-    }
-
-    private Target openSortedMap(Item.Structure structure, int copies) {
-        RemoteSortedMap<byte[], byte[]> map = client.sortedMap(structure.name(), KeyOrder.raw(structure.codecs().getFirst()),
-                Codec.raw(structure.codecs().getLast())).replicas(copies).timeout(TIMEOUT).open();
-        return new Target(items -> {
-            Map<byte[], byte[]> entries = new TreeMap<>(Arrays::compareUnsigned);
-            items.stream().map(Item.Entry.class::cast).forEach(entry -> entries.put(entry.key(), entry.value()));
-            map.putAll(entries);
-        }, map::close);
-    }
-
-    private Target openQueue(Item.Structure structure, int copies) {
-        QueueOptions options = QueueOptions.bounded((int) structure.capacity()).withTimeout(TIMEOUT);
-        QueueBuilder<byte[]> builder = client.queue(structure.name(), Codec.raw(structure.codecs().getFirst()))
-                .options(structure.visibility().isZero() ? options : options.acknowledged(structure.visibility()));
-        RemoteQueue<byte[]> queue = (copies == 0 ? builder : builder.replicas(copies)).open();
-        AtomicLong room = new AtomicLong(structure.capacity());
-        return new Target(items -> {
-            List<byte[]> elements = bytesOf(items);
-            int fitting = Math.clamp(room.getAndAdd(-elements.size()), 0, elements.size());
-            queue.addAll(elements.subList(0, fitting));
-            elements.subList(fitting, elements.size()).forEach(element -> putWhenThereIsRoom(queue, element));
-        }, queue::close);
-    }
-
-    /// A bounded queue may have held more than its capacity, with the elements that consumers had not acknowledged.
-    private void putWhenThereIsRoom(RemoteQueue<byte[]> queue, byte[] element) {
-        try {
-            if (!queue.offer(element)) {
-                progress.warn("queue '" + queue.name() + "' is full, and the restore waits until a consumer makes room");
-                queue.put(element);
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IllegalStateException("the restore was interrupted", e);
+            target.close().run();
         }
     }
 }

@@ -5,10 +5,11 @@ import static io.leasehold.attack.RendezvousDecoders.text;
 
 import com.google.common.hash.Hashing;
 import com.google.common.primitives.Bytes;
-import io.leasehold.structures.StructureInfo.Kind;
 import io.leasehold.tools.dump.DumpReader;
 import io.leasehold.tools.dump.DumpWriter;
-import io.leasehold.tools.dump.Item;
+import io.leasehold.tools.types.Contents;
+import io.leasehold.tools.types.Item;
+import io.leasehold.tools.types.Types;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -29,12 +30,13 @@ final class DumpDecoders {
 
     static List<Decoder> all() {
         return List.of(new Decoder("dump", DumpDecoders::dump, Stream.of(
-                written(List.of(new Item.Structure(Kind.MAP, "map", List.of("utf8", "long"), 0, Duration.ZERO, 3, 2),
+                written(List.of(new Item.Structure(type("map"), "map", List.of("utf8", "long"), 0, Duration.ZERO, 3, 2),
                         new Item.Entry(text("key"), new byte[8], 1000))),
-                written(List.of(new Item.Structure(Kind.QUEUE, "queue", List.of("utf8"), 9, Duration.ofSeconds(1), 0, 1),
+                written(List.of(new Item.Structure(type("queue"), "queue", List.of("utf8"), 9, Duration.ofSeconds(1), 0, 1),
                         new Item.Bytes(text("one")), new Item.Bytes(text("")))),
-                written(List.of(new Item.Structure(Kind.COUNTER, "counter", List.of(), 8, Duration.ZERO, 0, 1), new Item.Bytes(new byte[8]),
-                        new Item.Structure(Kind.MEMORY, "memory", List.of(), 4, Duration.ZERO, 0, 1), new Item.Bytes(new byte[4]))))
+                written(List.of(new Item.Structure(type("counter"), "counter", List.of(), 8, Duration.ZERO, 0, 1),
+                            new Item.Bytes(new byte[8]),
+                        new Item.Structure(Types.MEMORY, "memory", List.of(), 4, Duration.ZERO, 0, 1), new Item.Bytes(new byte[4]))))
                 .map(dump -> Arrays.copyOf(dump, dump.length - DIGEST_BYTES)).toList()));
     }
 
@@ -73,5 +75,9 @@ final class DumpDecoders {
         } catch (IOException e) {
             return null;
         }
+    }
+
+    private static Contents type(String name) {
+        return Types.named(name).orElseThrow();
     }
 }

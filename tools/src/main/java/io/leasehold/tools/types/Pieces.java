@@ -1,4 +1,4 @@
-package io.leasehold.tools.dump;
+package io.leasehold.tools.types;
 
 import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.Lease;

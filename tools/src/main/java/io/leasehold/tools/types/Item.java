@@ -1,6 +1,6 @@
-package io.leasehold.tools.dump;
+package io.leasehold.tools.types;
 
-import io.leasehold.structures.StructureInfo.Kind;
+import io.leasehold.structures.Codec;
 import java.time.Duration;
 import java.util.List;
 
@@ -8,11 +8,15 @@ import java.util.List;
 @SuppressWarnings("ArrayRecordComponent") // The bytes are not copied, and no code compares items.
 public sealed interface Item {
     /// Begins a structure; the components are those of [StructureInfo].
-    record Structure(Kind kind, String name, List<String> codecs, long capacity, Duration visibility, int replicas, int partitions)
-            implements Item {
+    record Structure(Contents contents, String name, List<String> codecs, long capacity, Duration visibility, int replicas,
+            int partitions) implements Item {
+        Codec<byte[]> codec(int index) {
+            return Codec.raw(codecs.get(index));
+        }
+
         @Override
         public String toString() {
-            return kind + " '" + name + "'";
+            return contents.type() + " '" + name + "'";
         }
     }
 

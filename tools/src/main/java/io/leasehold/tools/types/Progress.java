@@ -1,4 +1,4 @@
-package io.leasehold.tools.dump;
+package io.leasehold.tools.types;
 
 import java.util.Locale;
 import java.util.concurrent.TimeUnit;

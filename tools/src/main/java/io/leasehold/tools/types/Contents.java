@@ -1,0 +1,51 @@
+package io.leasehold.tools.types;
+
+import io.leasehold.structures.Leasehold;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+
+/// How the command line measures, dumps and restores one kind of structure. Immutable.
+public interface Contents {
+    /// A load outlasts a fail-over, and a snapshot on a busy node.
+    Duration LOAD_TIMEOUT = Duration.ofMinutes(1);
+
+    /// What a dump or a restore works with.
+    record Job(Leasehold client, InstantSource clock, Progress progress) {
+    }
+
+    /// A structure that is being filled.
+    record Target(Consumer<List<Item>> fill, Runnable close) {
+        static Target ofBytes(Consumer<List<byte[]>> fill, Runnable close) {
+            return new Target(items -> fill.accept(items.stream().map(item -> ((Item.Bytes) item).bytes()).toList()), close);
+        }
+    }
+
+    /// See [StructureInfo#type].
+    String type();
+
+    /// How many codecs it has. With two it consists of entries, and otherwise of pieces.
+    int codecs();
+
+    default boolean needsReplica() {
+        return false;
+    }
+
+    default boolean allowsCapacity(long capacity) {
+        return capacity >= 0;
+    }
+
+    /// Whether a piece of `length` may bring a structure of that capacity to `total` bytes.
+    default boolean allowsPiece(int length, long total, long capacity) {
+        return true;
+    }
+
+    /// The fields by which `info` says how much it holds.
+    Map<String, Long> size(Leasehold client, Item.Structure structure);
+
+    void dump(Job job, Item.Structure structure, Consumer<Item> out);
+
+    Target restore(Job job, Item.Structure structure, int replicas);
+}

@@ -1,0 +1,49 @@
+package io.leasehold.tools.types;
+
+import io.leasehold.structures.Leasehold;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+
+/// The bytes of named or replicated memory.
+final class MemoryContents implements Contents {
+    @Override
+    public String type() {
+        return "memory";
+    }
+
+    @Override
+    public int codecs() {
+        return 0;
+    }
+
+    @Override
+    public Map<String, Long> size(Leasehold client, Item.Structure structure) {
+        return Map.of();
+    }
+
+    @Override
+    public void dump(Job job, Item.Structure structure, Consumer<Item> out) {
+        Pieces memory = new Pieces(job.client(), structure.name(), structure.capacity(), structure.replicas());
+        for (long offset = 0; offset < structure.capacity(); offset += Pieces.BYTES) {
+            out.accept(new Item.Bytes(memory.read(offset, (int) Math.min(Pieces.BYTES, structure.capacity() - offset))));
+        }
+    }
+
+    @Override
+    public Target restore(Job job, Item.Structure structure, int replicas) {
+        Pieces memory = new Pieces(job.client(), structure.name(), structure.capacity(), replicas);
+        AtomicLong offset = new AtomicLong();
+        return Target.ofBytes(pieces -> pieces.forEach(piece -> memory.writeUnlessZero(offset.getAndAdd(piece.length), piece)), () -> { });
+    }
+
+    @Override
+    public boolean allowsCapacity(long capacity) {
+        return capacity >= 1;
+    }
+
+    @Override
+    public boolean allowsPiece(int length, long total, long capacity) {
+        return total <= capacity;
+    }
+}

@@ -1,0 +1,2 @@
+/// What the command line does with each kind of structure.
+package io.leasehold.tools.types;
