@@ -160,7 +160,7 @@ final class IdentityTest {
 
     @Test
     void featuresAreABitSetWhoseUnknownBitsAreIgnored() {
-        assertThat(Feature.encodeAll()).containsExactly(0xf7, 0x04);
+        assertThat(Feature.encode(false, false, false)).containsExactly(0xf7, 0x04);
         assertThat(Feature.decode(new byte[0])).isEmpty();
         assertThat(Feature.decode(new byte[] {0, -8})).isEmpty();
         assertThat(Feature.decode(new byte[] {1, -8})).containsExactly(Feature.IDENTITY);

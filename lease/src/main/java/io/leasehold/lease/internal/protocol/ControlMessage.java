@@ -58,11 +58,6 @@ public sealed interface ControlMessage {
         public Acquire withPatience(long nanos) {
             return new Acquire(offset, lengthBytes, access, mode, unitNanos, units, maxLifeNanos, nanos, wholeChunk);
         }
-
-        /// The same with other access bits.
-        public Acquire withAccess(int bits) {
-            return new Acquire(offset, lengthBytes, bits, mode, unitNanos, units, maxLifeNanos, patienceNanos, wholeChunk);
-        }
     }
 
     /// A lease: `key` opens its range on the active data queue pair of `generation`. It ends at `beginNanos + units × unitNanos`

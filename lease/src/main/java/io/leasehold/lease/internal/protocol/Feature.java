@@ -38,11 +38,6 @@ public enum Feature {
         this.bit = bit;
     }
 
-    /// The private data that offers every feature of a volatile node without a resident engine.
-    public static byte[] encodeAll() {
-        return encode(false, false, false);
-    }
-
     /// The private data of a node.
     public static byte[] encode(boolean isDurable, boolean hasEngine, boolean isSoftware) {
         BitSet bits = new BitSet();

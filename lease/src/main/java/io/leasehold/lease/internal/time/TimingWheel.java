@@ -24,7 +24,6 @@ public final class TimingWheel<E> {
     private final long[] occupied = new long[LEVELS];
     private @Nullable Timer<E> overdue;
     private long elapsed;
-    private int size;
 
     /// @param nowNanos the clock now; no time before it will be given
     public TimingWheel(long nowNanos) {
@@ -46,18 +45,9 @@ public final class TimingWheel<E> {
             this.payload = payload;
         }
 
-        public E payload() {
-            return payload;
-        }
-
         public boolean isSet() {
             return slot != NOT_SET;
         }
-    }
-
-    /// The number of timers that are set.
-    int size() {
-        return size;
     }
 
     /// Sets `timer`, which may be set already, to become due at `deadlineNanos`.
@@ -65,14 +55,12 @@ public final class TimingWheel<E> {
         cancel(timer);
         timer.tick = tickAtOrAfter(deadlineNanos);
         insert(timer);
-        size++;
     }
 
     /// Takes `timer` out, if it is set.
     public void cancel(Timer<E> timer) {
         if (timer.isSet()) {
             unlink(timer);
-            size--;
         }
     }
 
@@ -107,7 +95,6 @@ public final class TimingWheel<E> {
     private void takeOverdue(List<? super E> due) {
         for (Timer<E> timer = overdue; timer != null; timer = overdue) {
             unlink(timer);
-            size--;
             due.add(timer.payload);
         }
     }

@@ -230,7 +230,7 @@ final class NodeFloodTest {
 
     @Test
     void aRequestWaitsForWhatWasFreeWhenItCameAndForNothingElse() {
-        NodeMemory memory = new NodeMemory(Arena.ofAuto().allocate(4 * MIB, 4096), new Random(1));
+        NodeMemory memory = new NodeMemory(Arena.ofAuto().allocate(4 * MIB, 4096), List.of(), 1, new Random(1));
         MemoryDesk desk = new MemoryDesk(OPTIONS, memory, new CallTargets(MemorySegment.NULL), _ -> { }, _ -> { });
         Use use = new Use.Named(1, "n");
         Account account = new Account("", Quota.UNLIMITED);

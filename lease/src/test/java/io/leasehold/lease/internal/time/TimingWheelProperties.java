@@ -63,8 +63,9 @@ final class TimingWheelProperties {
     }
 
     private static void check(TimingWheel<Integer> wheel, List<Timer<Integer>> timers, Map<Integer, Long> deadlines, long now) {
-        assertThat(wheel.size()).isEqualTo(deadlines.size());
-        timers.forEach(timer -> assertThat(timer.isSet()).isEqualTo(deadlines.containsKey(timer.payload())));
+        for (int id = 0; id < timers.size(); id++) {
+            assertThat(timers.get(id).isSet()).isEqualTo(deadlines.containsKey(id));
+        }
         long next = wheel.nextNanos();
         if (deadlines.isEmpty()) {
             assertThat(next).isEqualTo(Long.MAX_VALUE);

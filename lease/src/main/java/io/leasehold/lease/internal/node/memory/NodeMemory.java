@@ -42,13 +42,7 @@ public final class NodeMemory {
 
     /// @param memory all of it; zero
     /// @param chance unknown to clients
-    public NodeMemory(MemorySegment memory, RandomGenerator chance) {
-        this(memory, List.of(), 1, chance);
-    }
-
-    /// The same with pools, and for several server threads.
-    ///
-    /// @throws IllegalArgumentException if they do not fit
+    /// @throws IllegalArgumentException if the pools do not fit
     public NodeMemory(MemorySegment memory, List<PoolSize> pools, int threads, RandomGenerator chance) {
         PoolSize.checkFit(pools, memory.byteSize());
         this.memory = memory;

@@ -340,7 +340,7 @@ final class NodeHeapProperties {
     void freedMemoryIsZeroWhenItIsHandedOutAgain() {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment bytes = arena.allocate(1 << 20);
-            NodeMemory memory = new NodeMemory(bytes, new Random(7));
+            NodeMemory memory = new NodeMemory(bytes, List.of(), 1, new Random(7));
             Use use = new Use.Named(1, "all");
             Allocation all = Objects.requireNonNull(memory.allocate(1 << 20, use, account()));
             bytes.fill((byte) 1);
