@@ -174,7 +174,7 @@ public final class NodeMain {
                 Threads.daemon("leasehold-node-stdin").start(() -> drain(in, asked));
             }
             ended.whenComplete((_, _) -> asked.countDown());
-            awaitUninterrupted(asked);
+            Uninterruptibles.awaitUninterruptibly(asked);
             if (rendezvous != null) {
                 rendezvous.withdraw(name);
             }
@@ -193,19 +193,5 @@ public final class NodeMain {
             // It ends so, too.
         }
         ended.countDown();
-    }
-
-    private static void awaitUninterrupted(CountDownLatch latch) {
-        boolean interrupted = false;
-        while (latch.getCount() > 0) {
-            try {
-                latch.await();
-            } catch (InterruptedException e) {
-                interrupted = true;
-            }
-        }
-        if (interrupted) {
-            Thread.currentThread().interrupt();
-        }
     }
 }

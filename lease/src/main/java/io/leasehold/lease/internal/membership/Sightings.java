@@ -6,7 +6,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import org.jspecify.annotations.Nullable;
 
 /// What one client has seen of the nodes of a cluster, and which of them it suspects to be gone. For one thread.
 ///
@@ -90,11 +89,6 @@ public final class Sightings {
 
     /// How long to wait before the next look.
     public Duration pause(Duration longest) {
-        @Nullable Duration shortest = null;
-        for (Sighting sighting : seen.values()) {
-            Duration own = Duration.ofNanos(sighting.lookNanos());
-            shortest = shortest == null || own.compareTo(shortest) < 0 ? own : shortest;
-        }
-        return shortest == null || shortest.compareTo(longest) > 0 ? longest : shortest;
+        return Duration.ofNanos(seen.values().stream().mapToLong(Sighting::lookNanos).reduce(longest.toNanos(), Math::min));
     }
 }

@@ -1,5 +1,6 @@
 package io.leasehold.lease.internal.client.data;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.lease.internal.client.control.CallbackQueue;
@@ -192,7 +193,6 @@ public final class SingleOperations {
 
     private WorkChain waitForFree() {
         long deadline = SystemClock.NANOS.getAsLong() + timeoutNanos;
-        boolean interrupted = false;
         WorkChain chain = null;
         waiting.incrementAndGet();
         try {
@@ -200,15 +200,12 @@ public final class SingleOperations {
             chain = tryTake();
             long left = timeoutNanos;
             while (chain == null && left > 0 && state.isOpen()) {
-                interrupted |= awaitHint(left);
+                Uninterruptibles.tryAcquireUninterruptibly(freed, left, TimeUnit.NANOSECONDS);
                 chain = tryTake();
                 left = deadline - SystemClock.NANOS.getAsLong();
             }
         } finally {
             waiting.decrementAndGet();
-            if (interrupted) {
-                Thread.currentThread().interrupt();
-            }
         }
         if (chain == null) {
             state.requireOpen("operation");
@@ -216,18 +213,6 @@ public final class SingleOperations {
                     + timeoutNanos / 1_000_000 + " ms; the node is slow, or the session needs a larger depth", null);
         }
         return chain;
-    }
-
-    /// Waits for a hint.
-    ///
-    /// @return whether the thread was interrupted
-    private boolean awaitHint(long nanos) {
-        try {
-            freed.tryAcquire(nanos, TimeUnit.NANOSECONDS);
-            return false;
-        } catch (InterruptedException _) {
-            return true;
-        }
     }
 
     private void give(WorkChain chain) {

@@ -1,5 +1,6 @@
 package io.leasehold.lease.internal.client.data;
 
+import com.google.common.primitives.Booleans;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.internal.client.control.Connector;
 import io.leasehold.lease.internal.client.control.SessionState;
@@ -228,11 +229,7 @@ public final class SparePairs {
     public boolean isBusy() {
         lock.lock();
         try {
-            boolean busy = false;
-            for (boolean one : connecting) {
-                busy |= one;
-            }
-            return busy;
+            return Booleans.contains(connecting, true);
         } finally {
             lock.unlock();
         }

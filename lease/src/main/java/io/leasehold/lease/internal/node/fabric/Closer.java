@@ -1,29 +1,22 @@
 package io.leasehold.lease.internal.node.fabric;
 
-import io.leasehold.lease.internal.time.SystemClock;
+import com.google.common.util.concurrent.Monitor;
 import io.leasehold.rdma.internal.shared.Threads;
 import java.lang.System.Logger.Level;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.Condition;
-import java.util.concurrent.locks.ReentrantLock;
 
 /// Closes what clients were connected to, beside the control thread: to end a connection in order can take as long as its peer
 /// lets it, and the control thread waits for nobody.
 public final class Closer {
     private static final System.Logger LOG = System.getLogger(Closer.class.getName());
 
-    private final ReentrantLock lock = new ReentrantLock();
-    private final Condition idle = lock.newCondition();
     private int open;
+    private final Monitor monitor = new Monitor();
+    private final Monitor.Guard idle = monitor.newGuard(() -> open == 0);
 
     /// Closes `leaving` soon, and then runs `then`.
     public void close(AutoCloseable leaving, Runnable then) {
-        lock.lock();
-        try {
-            open++;
-        } finally {
-            lock.unlock();
-        }
+        addOpen(1);
         Threads.virtual("leasehold-node-close").start(() -> {
             try {
                 leaving.close();
@@ -31,20 +24,17 @@ public final class Closer {
                 LOG.log(Level.WARNING, "closing " + leaving + " of a client failed", e);
             } finally {
                 then.run();
-                closed();
+                addOpen(-1);
             }
         });
     }
 
-    private void closed() {
-        lock.lock();
+    private void addOpen(int change) {
+        monitor.enter();
         try {
-            open--;
-            if (open == 0) {
-                idle.signalAll();
-            }
+            open += change;
         } finally {
-            lock.unlock();
+            monitor.leave();
         }
     }
 
@@ -52,26 +42,12 @@ public final class Closer {
     ///
     /// @return whether it is, before `timeoutMillis` have passed
     public boolean awaitIdle(long timeoutMillis) {
-        long left = TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
-        boolean interrupted = false;
-        long end = SystemClock.NANOS.getAsLong() + left;
-        lock.lock();
+        monitor.enter();
         try {
-            while (open > 0 && left > 0) {
-                try {
-                    left = idle.awaitNanos(left);
-                } catch (InterruptedException e) {
-                    // The wait is bounded; whoever interrupts finds the status kept.
-                    interrupted = true;
-                    left = end - SystemClock.NANOS.getAsLong();
-                }
-            }
-            return open == 0;
+            // The wait is bounded; whoever interrupts finds the status kept.
+            return monitor.waitForUninterruptibly(idle, timeoutMillis, TimeUnit.MILLISECONDS);
         } finally {
-            lock.unlock();
-            if (interrupted) {
-                Thread.currentThread().interrupt();
-            }
+            monitor.leave();
         }
     }
 }
