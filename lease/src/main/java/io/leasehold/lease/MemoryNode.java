@@ -177,7 +177,6 @@ public final class MemoryNode implements AutoCloseable {
     ///
     /// @throws IllegalStateException if the node is closed
     public NodeCounts counts() {
-        boolean interrupted = false;
         try {
             control.catchUp().get(COUNTS_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
             control.awaitClosed(CLOSE_TIMEOUT_MILLIS);
@@ -187,12 +186,8 @@ public final class MemoryNode implements AutoCloseable {
         } catch (TimeoutException e) {
             throw new IllegalStateException("the node at " + address + " did not count for " + COUNTS_TIMEOUT_MILLIS + " ms", e);
         } catch (InterruptedException e) {
-            interrupted = true;
+            Thread.currentThread().interrupt();
             throw new IllegalStateException("interrupted while the node at " + address + " was to count", e);
-        } finally {
-            if (interrupted) {
-                Thread.currentThread().interrupt();
-            }
         }
     }
 
@@ -201,12 +196,7 @@ public final class MemoryNode implements AutoCloseable {
     ///
     /// @throws IllegalStateException if the node is closed, or its control thread does not answer
     public NodeReport report() {
-        try {
-            return control.report().orTimeout(COUNTS_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS).join();
-        } catch (CompletionException | CancellationException e) {
-            throw new IllegalStateException("the node at " + address + " is closed, or did not report within "
-                    + COUNTS_TIMEOUT_MILLIS + " ms", e);
-        }
+        return await(control.report(), "report");
     }
 
     /// Does at once what the node does by itself within a few seconds. It takes up changed files of certificates and tokens, ends the
@@ -216,13 +206,17 @@ public final class MemoryNode implements AutoCloseable {
     /// @throws IllegalStateException if the node is closed, or its control thread does not answer
     public boolean reload() {
         boolean isCurrent = files.reload();
+        await(control.reviewNow(), "respond");
+        return isCurrent;
+    }
+
+    private <T> T await(CompletableFuture<T> response, String verb) {
         try {
-            control.reviewNow().orTimeout(COUNTS_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS).join();
+            return response.orTimeout(COUNTS_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS).join();
         } catch (CompletionException | CancellationException e) {
-            throw new IllegalStateException("the node at " + address + " is closed, or did not respond within "
+            throw new IllegalStateException("the node at " + address + " is closed, or did not " + verb + " within "
                     + COUNTS_TIMEOUT_MILLIS + " ms", e);
         }
-        return isCurrent;
     }
 
     /// Has the control thread look at the clock, which a test has moved.

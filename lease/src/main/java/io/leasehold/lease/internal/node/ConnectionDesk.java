@@ -219,13 +219,10 @@ final class ConnectionDesk {
     /// Asks the control thread for a decision: a refusal, or `null`.
     private @Nullable String decide(Supplier<@Nullable String> question) {
         try {
-            return loop.ask(() -> new Decision(question.get())).join().refusal;
+            return loop.ask(() -> Optional.ofNullable(question.get())).join().orElse(null);
         } catch (CompletionException e) {
             return CLOSING;
         }
-    }
-
-    private record Decision(@Nullable String refusal) {
     }
 
     private static void reject(ConnectionRequest request, String reason) {

@@ -138,14 +138,6 @@ public final class MemoryDesk implements Tenants.Heaps {
         return heaps.containsKey(allocation) || namedById.containsKey(allocation);
     }
 
-    /// Notes that a session uses a heap without a writer, if `allocation` is one.
-    private void addUnregistered(NodeSession session, long allocation, boolean writes) {
-        NodeHeap heap = heaps.get(allocation);
-        if (heap != null) {
-            heap.users().addUnregistered(session.id, writes);
-        }
-    }
-
     /// Returns the allocation or retirement that a writer's request carries, and any other request as it is.
     Request admit(NodeSession session, Request request) throws RefusedException {
         switch (request) {
@@ -157,8 +149,8 @@ public final class MemoryDesk implements Tenants.Heaps {
                 upkeep.requireWriter(session, writer, retire.heap());
                 return retire;
             }
-            case AllocateExtent allocate -> addUnregistered(session, heap(session, allocate.heap()).id(), true);
-            case Retire retire -> addUnregistered(session, heap(session, retire.heap()).id(), true);
+            case AllocateExtent allocate -> heap(session, allocate.heap()).users().addUnregistered(session.id, true);
+            case Retire retire -> heap(session, retire.heap()).users().addUnregistered(session.id, true);
             default -> { }
         }
         return request;

@@ -9,7 +9,6 @@ import io.leasehold.lease.internal.node.call.CallTargets;
 import io.leasehold.lease.internal.node.call.NodeCalls;
 import io.leasehold.lease.internal.node.call.Tenants;
 import io.leasehold.lease.internal.node.fabric.Closer;
-import io.leasehold.lease.internal.node.fabric.Leftovers;
 import io.leasehold.lease.internal.node.fabric.NodeFabric;
 import io.leasehold.lease.internal.node.grant.NodeSession;
 import io.leasehold.lease.internal.node.grant.Permissions;
@@ -79,21 +78,16 @@ public final class NodeControl implements ControlLoop.Turns {
         // Sessions need memory, and memory that is freed needs sessions: the one reference that goes backwards.
         memory = new MemoryDesk(options, new NodeMemory(fabric.memory(), pools, fabric.parts().size(), chance),
                 new CallTargets(fabric.memory()), this::evict, this::letExpire);
-        Leftovers leftovers = new Leftovers(wheel, clock);
         LeaseRules rules = new LeaseRules(memory, permissions, fabric.leaseBytesMax());
         servers = new Servers(options, fabric, memory, rules, loop);
-        tenants = new Tenants(options, epoch, fabric, memory, this::tell, wheel);
+        tenants = new Tenants(options, epoch, fabric, memory, loop::tell, wheel);
         memory.onIdentify(new UnusedLocks(memory, wheel, clock, wallClock)::opened);
         memory.onDestroy(tenants::destroying);
-        NodeCalls calls = new NodeCalls(options, fabric, replication, tenants, memory::permitCalls, this::tell, closer);
-        sessions = new SessionTable(options, epoch, fabric, wheel, servers, memory, calls, leftovers, closer, this::tell);
+        NodeCalls calls = new NodeCalls(options, fabric, replication, tenants, memory::permitCalls, loop::tell, closer);
+        sessions = new SessionTable(options, epoch, fabric, wheel, servers, memory, calls, closer, loop::tell);
         reports = new NodeReports(options, epoch, fabric.backing(), sessions, servers, memory);
         requests = new RequestDesk(options, sessions, new LeaseDesk(rules, options.maxTerm().toNanos()), memory, reports, loop::run);
         connections = new ConnectionDesk(fabric, loop, sessions, servers, requests, calls, wheel, clock, closer);
-    }
-
-    private void tell(Runnable task) {
-        loop.tell(task);
     }
 
     private void evict(Allocation space) {

@@ -74,7 +74,7 @@ final class SessionTable {
     /// @param epoch a number that no other run of this node has; not 0
     /// @param whenClosed has a task run on the control thread, from any other
     SessionTable(NodeOptions options, long epoch, NodeFabric fabric, TimingWheel<Runnable> wheel, Servers servers,
-            MemoryDesk memory, NodeCalls calls, Leftovers leftovers, Closer closer, Consumer<Runnable> whenClosed) {
+            MemoryDesk memory, NodeCalls calls, Closer closer, Consumer<Runnable> whenClosed) {
         this.options = options;
         this.epoch = epoch;
         this.fabric = fabric;
@@ -83,7 +83,7 @@ final class SessionTable {
         this.memory = memory;
         this.calls = calls;
         streams = new NodeStreams(options.node());
-        this.leftovers = leftovers;
+        leftovers = new Leftovers(wheel, options.clock());
         this.closer = closer;
         this.whenClosed = whenClosed;
         quotas = new Quotas(options.policy());
@@ -152,7 +152,7 @@ final class SessionTable {
 
     private NodeSession begin(Hello hello, String principal, Partition partition) throws RefusedException {
         if (hello.nodeEpochExpected() != 0) {
-            throw sessionEnded();
+            throw new RefusedException(Reason.SESSION_ENDED, "the node does not know the session: it has ended");
         }
         NodeSession client = calls.delegations().clientOf(hello.session(), principal);
         Account account = quotas.accountOf(principal);
@@ -199,10 +199,6 @@ final class SessionTable {
         if (delegate != null) {
             end(delegate, why);
         }
-    }
-
-    private static RefusedException sessionEnded() {
-        return new RefusedException(Reason.SESSION_ENDED, "the node does not know the session: it has ended");
     }
 
     /// Notes that the control thread is at work. The time for which it was away does not count as the sessions' silence.

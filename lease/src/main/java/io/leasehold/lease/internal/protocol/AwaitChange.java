@@ -1,7 +1,6 @@
 package io.leasehold.lease.internal.protocol;
 
 import java.lang.foreign.MemorySegment;
-import java.util.ArrayList;
 import java.util.List;
 
 /// The request of the call that waits until a word differs from the value that the client saw. Little-endian:
@@ -49,10 +48,7 @@ public record AwaitChange(long timeoutNanos, List<Word> words) {
         MessageReader in = new MessageReader(MemorySegment.ofArray(bytes), 0);
         try {
             long timeoutNanos = in.u64();
-            List<Word> words = new ArrayList<>();
-            for (int left = in.count(WORDS_MAX, "words"); left > 0; left--) {
-                words.add(new Word(in.u64(), in.u64()));
-            }
+            List<Word> words = in.list(WORDS_MAX, "words", word -> new Word(word.u64(), word.u64()));
             in.end();
             return new AwaitChange(timeoutNanos, words);
         } catch (MalformedMessageException e) {

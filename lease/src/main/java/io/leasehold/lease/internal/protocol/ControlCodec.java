@@ -346,12 +346,8 @@ public final class ControlCodec {
         }
     }
 
-    private static List<Wish> readWishes(MessageReader in) throws MalformedMessageException {
-        List<Wish> wishes = new ArrayList<>();
-        for (int left = in.count(GRANTS_MAX - 1, "ranges"); left > 0; left--) {
-            wishes.add(new Wish(in.u64(), in.u64(), in.u32(), in.oneOf(LeaseMode.values(), WireCode::of)));
-        }
-        return wishes;
+    private static Wish readWish(MessageReader in) throws MalformedMessageException {
+        return new Wish(in.u64(), in.u64(), in.u32(), in.oneOf(LeaseMode.values(), WireCode::of));
     }
 
     private static void writeRanges(List<Range> ranges, int max, MessageWriter writer) {
@@ -416,12 +412,8 @@ public final class ControlCodec {
         }
     }
 
-    private static Names readNames(MessageReader in) throws MalformedMessageException {
-        List<NameEntry> entries = new ArrayList<>();
-        for (int left = in.count(NAMES_MAX, "names"); left > 0; left--) {
-            entries.add(new NameEntry(in.bool() ? Kind.HEAP : Kind.NAMED, in.text(NAME_BYTES_MAX), in.u64()));
-        }
-        return new Names(entries, in.u64());
+    private static NameEntry readName(MessageReader in) throws MalformedMessageException {
+        return new NameEntry(in.bool() ? Kind.HEAP : Kind.NAMED, in.text(NAME_BYTES_MAX), in.u64());
     }
 
     private static void writeReport(NodeReport report, MessageWriter writer) {
@@ -479,7 +471,8 @@ public final class ControlCodec {
             case Opcode.ALLOCATE_POOLED -> new AllocatePooled(in.text(NAME_BYTES_MAX), in.u64());
             case Opcode.ALLOCATE_LEASED -> new AllocateLeased(in.text(NAME_BYTES_MAX), readAcquire(in));
             case Opcode.UPGRADE -> new Upgrade(in.u64(), in.u32(), in.oneOf(LeaseMode.values(), WireCode::of), in.u64(), in.u64());
-            case Opcode.EXCHANGE -> new Exchange(readIds(RELEASED_MAX, "leases", in), in.u64(), readAcquire(in), readWishes(in));
+            case Opcode.EXCHANGE -> new Exchange(readIds(RELEASED_MAX, "leases", in), in.u64(), readAcquire(in),
+                    in.list(GRANTS_MAX - 1, "ranges", ControlCodec::readWish));
             case Opcode.COUNT_UNREGISTERED -> new CountUnregistered(in.u64());
             case Opcode.BEGIN_SWEEP -> new BeginSweep(in.u64(), in.bool());
             case Opcode.RECALL_WRITERS -> new RecallWriters(in.u64(), in.u64(), in.bool());
@@ -495,21 +488,11 @@ public final class ControlCodec {
     }
 
     private static List<Range> readRanges(int max, MessageReader in) throws MalformedMessageException {
-        int count = in.count(max, "ranges");
-        List<Range> ranges = new ArrayList<>(count);
-        for (int i = 0; i < count; i++) {
-            ranges.add(new Range(in.u64(), in.u64()));
-        }
-        return ranges;
+        return in.list(max, "ranges", range -> new Range(range.u64(), range.u64()));
     }
 
     private static List<Long> readIds(int max, String what, MessageReader in) throws MalformedMessageException {
-        int count = in.count(max, what);
-        List<Long> ids = new ArrayList<>(count);
-        for (int i = 0; i < count; i++) {
-            ids.add(in.u64());
-        }
-        return ids;
+        return in.list(max, what, MessageReader::u64);
     }
 
     private static Granted readGranted(MessageReader in) throws MalformedMessageException {
@@ -521,18 +504,8 @@ public final class ControlCodec {
         return switch (opcode) {
             case Opcode.WELCOME -> new Welcome(in.u64(), in.u32(), in.u64(), in.u64(), in.u64(), in.u64(), in.u64(), in.u32(),
                     in.bool(), in.oneOf(LeaseBacking.values(), WireCode::of), in.u64());
-            case Opcode.KEYS -> {
-                int wordKey = in.u32();
-                int generation = in.u32();
-                int total = in.u32();
-                int from = in.u32();
-                int count = in.count(KEYS_MAX, "keys");
-                List<LeaseKey> keys = new ArrayList<>(count);
-                for (int i = 0; i < count; i++) {
-                    keys.add(new LeaseKey(in.u64(), in.u32()));
-                }
-                yield new Keys(wordKey, generation, total, from, keys);
-            }
+            case Opcode.KEYS -> new Keys(in.u32(), in.u32(), in.u32(), in.u32(),
+                    in.list(KEYS_MAX, "keys", key -> new LeaseKey(key.u64(), key.u32())));
             case Opcode.GRANTED -> readGranted(in);
             case Opcode.GRANTED_ALL -> {
                 Granted first = readGranted(in);
@@ -555,7 +528,7 @@ public final class ControlCodec {
             case Opcode.NOTICES -> new Notices((BeatReply) readReply(Opcode.BEAT_REPLY, in), readIds(NOTICES_MAX, "writers", in),
                     readIds(NOTICES_MAX, "heaps", in));
             case Opcode.SWEEP_BEGUN -> new SweepBegun(in.u64(), in.bool(), readRanges(RANGES_MAX, in));
-            case Opcode.NAMES -> readNames(in);
+            case Opcode.NAMES -> new Names(in.list(NAMES_MAX, "names", ControlCodec::readName), in.u64());
             case Opcode.COUNT -> new Count(in.u32());
             default -> throw new MalformedMessageException("unknown opcode " + opcode);
         };

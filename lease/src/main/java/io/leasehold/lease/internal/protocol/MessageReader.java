@@ -5,6 +5,8 @@ import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 import java.lang.foreign.MemorySegment;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.function.ToIntFunction;
 
 /// A cursor that reads what a [MessageWriter] wrote, and trusts nothing of it.
@@ -57,6 +59,21 @@ final class MessageReader {
         int elements = u16();
         if (elements > max) {
             throw new MalformedMessageException(elements + " " + what + " announced, at most " + max);
+        }
+        return elements;
+    }
+
+    /// Reads one element of a list.
+    interface Element<E> {
+        E read(MessageReader in) throws MalformedMessageException;
+    }
+
+    /// Reads a count of at most `max`, and then that many elements.
+    <E> List<E> list(int max, String what, Element<E> element) throws MalformedMessageException {
+        int count = count(max, what);
+        List<E> elements = new ArrayList<>(count);
+        for (int i = 0; i < count; i++) {
+            elements.add(element.read(this));
         }
         return elements;
     }

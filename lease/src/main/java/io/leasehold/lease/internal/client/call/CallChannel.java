@@ -77,28 +77,12 @@ public final class CallChannel {
         this.callbacks = callbacks;
     }
 
-    /// The caller whose target is the heap or named memory with the id `allocation`.
-    public Caller callerOf(long allocation) {
-        return new Caller() {
-            @Override
-            public CompletableFuture<byte[]> query(String provider, byte[] request, Duration timeout) {
-                return start(new Request(ids.incrementAndGet(), provider, allocation, false, request.length), request, timeout);
-            }
-
-            @Override
-            public CompletableFuture<byte[]> update(String provider, byte[] request, Duration timeout) {
-                return start(new Request(ids.incrementAndGet(), provider, allocation, true, request.length), request, timeout);
-            }
-
-            @Override
-            public byte[] callAndWait(String provider, byte[] request, boolean isUpdate, Duration timeout) {
-                long timeoutNanos = SystemClock.nanosOf(timeout);
-                Request header = new Request(ids.incrementAndGet(), provider, allocation, isUpdate, request.length);
-                ClientCall call = admit(header, request, null);
-                enqueue(call);
-                return await(call, timeoutNanos);
-            }
-        };
+    /// Calls a provider on the heap or named memory with the id `allocation`, as [Caller#callAndWait] does.
+    byte[] callAndWait(long allocation, String provider, byte[] payload, boolean isUpdate, Duration timeout) {
+        long timeoutNanos = SystemClock.nanosOf(timeout);
+        ClientCall call = admit(new Request(ids.incrementAndGet(), provider, allocation, isUpdate, payload.length), payload, null);
+        enqueue(call);
+        return await(call, timeoutNanos);
     }
 
     /// How many calls the session has started.
@@ -122,7 +106,8 @@ public final class CallChannel {
 
     // The action that is attached to the future cannot fail, so nothing reads the stage that it returns.
     @SuppressWarnings("FutureReturnValueIgnored")
-    private CompletableFuture<byte[]> start(Request request, byte[] payload, Duration timeout) {
+    CompletableFuture<byte[]> start(long allocation, String provider, byte[] payload, boolean isUpdate, Duration timeout) {
+        Request request = new Request(ids.incrementAndGet(), provider, allocation, isUpdate, payload.length);
         long timeoutNanos = SystemClock.nanosOf(timeout);
         ClientCall call;
         try {

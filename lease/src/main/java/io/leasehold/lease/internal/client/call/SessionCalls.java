@@ -55,29 +55,27 @@ public final class SessionCalls {
 
     private final class Target implements ResidentCaller {
         private final long allocation;
-        private final Caller queuePair;
         private final @Nullable Entrance entrance;
         private final boolean hasStream = connector.hasStreams();
 
         Target(long allocation, @Nullable Entrance entrance) {
             this.allocation = allocation;
             this.entrance = entrance;
-            queuePair = channel.callerOf(allocation);
         }
 
         @Override
         public CompletableFuture<byte[]> query(String provider, byte[] request, Duration timeout) {
-            return queuePair.query(provider, request, timeout);
+            return channel.start(allocation, provider, request, false, timeout);
         }
 
         @Override
         public CompletableFuture<byte[]> update(String provider, byte[] request, Duration timeout) {
-            return queuePair.update(provider, request, timeout);
+            return channel.start(allocation, provider, request, true, timeout);
         }
 
         @Override
         public byte[] callAndWait(String provider, byte[] request, boolean isUpdate, Duration timeout) {
-            return queuePair.callAndWait(provider, request, isUpdate, timeout);
+            return channel.callAndWait(allocation, provider, request, isUpdate, timeout);
         }
 
         @Override

@@ -22,36 +22,20 @@ public final class Permit {
     /// @throws io.leasehold.lease.NoSuchNameException if the target does not exist any more
     Call admit(byte[] request, Delegation delegation) {
         memory.requireExists();
-        return new Call() {
-            @Override
-            public byte[] request() {
-                return request;
-            }
+        return new AdmittedCall(request, principal, delegation, target, memory);
+    }
 
-            @Override
-            public String principal() {
-                return principal;
-            }
+    @SuppressWarnings("ArrayRecordComponent") // Each call has its own array, so it equals only itself.
+    private record AdmittedCall(byte[] request, String principal, Delegation delegation, AccessPolicy.Target target, TargetMemory memory)
+            implements Call {
+        @Override
+        public long allocation() {
+            return memory.allocation();
+        }
 
-            @Override
-            public Delegation delegation() {
-                return delegation;
-            }
-
-            @Override
-            public AccessPolicy.Target target() {
-                return target;
-            }
-
-            @Override
-            public long allocation() {
-                return memory.allocation();
-            }
-
-            @Override
-            public OptionalLong readWord(long offset) {
-                return memory.readWord(offset);
-            }
-        };
+        @Override
+        public OptionalLong readWord(long offset) {
+            return memory.readWord(offset);
+        }
     }
 }

@@ -17,7 +17,6 @@ import io.leasehold.lease.internal.resident.ResidentProvider;
 import io.leasehold.lease.internal.time.TimingWheel;
 import io.leasehold.lease.internal.time.TimingWheel.Timer;
 import io.leasehold.rdma.RdmaException;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -168,9 +167,7 @@ public final class Tenants {
 
     /// Asks the policy again about all tenancies, and ends those that their sessions never came back to.
     public void review() {
-        List<Tenancy> all = new ArrayList<>();
-        engines.values().forEach(engine -> all.addAll(engine.tenancies));
-        for (Tenancy tenancy : all) {
+        for (Tenancy tenancy : engines.values().stream().flatMap(engine -> engine.tenancies.stream()).toList()) {
             tenancy.setMayWrite(permissions.mayCallUpdates(tenancy.session, tenancy.heap.target()));
             boolean mayRead = permissions.mayOpen(tenancy.session, tenancy.heap.target());
             if (!mayRead || tenancy.review()) {

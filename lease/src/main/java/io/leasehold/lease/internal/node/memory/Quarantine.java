@@ -50,12 +50,10 @@ final class Quarantine {
         }
 
         private void addGranules(int first, int count) {
-            if (granules != null) {
-                granules.set(first, first + count);
-                return;
-            }
-            if (size == spansMax) {
+            if (granules == null && size == spansMax) {
                 granules = bits();
+            }
+            if (granules != null) {
                 granules.set(first, first + count);
                 return;
             }
