@@ -1,5 +1,6 @@
 package io.leasehold.rdma.internal.soft;
 
+import java.lang.invoke.ConstantBootstraps;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 
@@ -14,15 +15,8 @@ import java.lang.invoke.VarHandle;
 final class Gate {
     private static final long OPEN = 1;
     private static final long ONE = 2;
-    private static final VarHandle WORD;
-
-    static {
-        try {
-            WORD = MethodHandles.lookup().findVarHandle(Gate.class, "word", long.class);
-        } catch (ReflectiveOperationException e) {
-            throw new ExceptionInInitializerError(e);
-        }
-    }
+    private static final VarHandle WORD =
+            ConstantBootstraps.fieldVarHandle(MethodHandles.lookup(), "word", VarHandle.class, Gate.class, long.class);
 
     private volatile long word;
 

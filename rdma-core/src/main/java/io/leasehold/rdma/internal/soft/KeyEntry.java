@@ -4,6 +4,7 @@ import io.leasehold.rdma.AccessFlag;
 import io.leasehold.rdma.MemoryWindowType;
 import io.leasehold.rdma.RemoteKey;
 import java.lang.foreign.MemorySegment;
+import java.lang.invoke.ConstantBootstraps;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import org.jspecify.annotations.Nullable;
@@ -25,15 +26,8 @@ final class KeyEntry {
     private static final long USERS = 0xffff_ffffL;
     private static final int VARIANT_SHIFT = 32;
     private static final long VALID = 1L << 40;
-    private static final VarHandle STATE;
-
-    static {
-        try {
-            STATE = MethodHandles.lookup().findVarHandle(KeyEntry.class, "state", long.class);
-        } catch (ReflectiveOperationException e) {
-            throw new ExceptionInInitializerError(e);
-        }
-    }
+    private static final VarHandle STATE =
+            ConstantBootstraps.fieldVarHandle(MethodHandles.lookup(), "state", VarHandle.class, KeyEntry.class, long.class);
 
     private final int index;
     private volatile long state;

@@ -2,6 +2,7 @@ package io.leasehold.rdma.internal.soft;
 
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
+import java.lang.invoke.ConstantBootstraps;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
@@ -21,15 +22,8 @@ public final class RingInput {
 
     private static final int TOUCHED_BYTES_MAX = 512;
     private static final VarHandle WORD = ValueLayout.JAVA_LONG.varHandle();
-    private static final VarHandle TAKEN;
-
-    static {
-        try {
-            TAKEN = MethodHandles.lookup().findVarHandle(RingInput.class, "taken", long.class);
-        } catch (ReflectiveOperationException e) {
-            throw new ExceptionInInitializerError(e);
-        }
-    }
+    private static final VarHandle TAKEN =
+            ConstantBootstraps.fieldVarHandle(MethodHandles.lookup(), "taken", VarHandle.class, RingInput.class, long.class);
 
     private final long ring;
     private final MemorySegment guardedRing;

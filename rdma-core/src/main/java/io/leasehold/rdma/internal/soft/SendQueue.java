@@ -3,6 +3,7 @@ package io.leasehold.rdma.internal.soft;
 import io.leasehold.rdma.WorkCompletion;
 import io.leasehold.rdma.WorkCompletionOpcode;
 import io.leasehold.rdma.WorkCompletionStatus;
+import java.lang.invoke.ConstantBootstraps;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import org.jspecify.annotations.Nullable;
@@ -18,15 +19,8 @@ import org.jspecify.annotations.Nullable;
 ///            +-- completed, place not yet given back by a poll
 /// ```
 public final class SendQueue {
-    private static final VarHandle RECLAIMED;
-
-    static {
-        try {
-            RECLAIMED = MethodHandles.lookup().findVarHandle(SendQueue.class, "reclaimed", long.class);
-        } catch (ReflectiveOperationException e) {
-            throw new ExceptionInInitializerError(e);
-        }
-    }
+    private static final VarHandle RECLAIMED =
+            ConstantBootstraps.fieldVarHandle(MethodHandles.lookup(), "reclaimed", VarHandle.class, SendQueue.class, long.class);
 
     private final WorkQueues owner;
     private final SoftCompletionQueue completions;

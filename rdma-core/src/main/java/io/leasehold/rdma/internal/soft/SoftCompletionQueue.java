@@ -9,6 +9,7 @@ import io.leasehold.rdma.WorkCompletionStatus;
 import io.leasehold.rdma.Yielding;
 import io.leasehold.rdma.internal.CompletionHandler;
 import io.leasehold.rdma.internal.NicClock;
+import java.lang.invoke.ConstantBootstraps;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.time.Duration;
@@ -50,20 +51,12 @@ final class SoftCompletionQueue implements CompletionQueue {
     private static final int PLACE = 2;
     private static final int DATA = 3;
 
-    private static final VarHandle TAIL;
-    private static final VarHandle POLLED;
-    private static final VarHandle UNTOLD;
-
-    static {
-        try {
-            MethodHandles.Lookup lookup = MethodHandles.lookup();
-            TAIL = lookup.findVarHandle(SoftCompletionQueue.class, "tail", long.class);
-            POLLED = lookup.findVarHandle(SoftCompletionQueue.class, "polled", long.class);
-            UNTOLD = lookup.findVarHandle(SoftCompletionQueue.class, "untold", boolean.class);
-        } catch (ReflectiveOperationException e) {
-            throw new ExceptionInInitializerError(e);
-        }
-    }
+    private static final VarHandle TAIL =
+            ConstantBootstraps.fieldVarHandle(MethodHandles.lookup(), "tail", VarHandle.class, SoftCompletionQueue.class, long.class);
+    private static final VarHandle POLLED =
+            ConstantBootstraps.fieldVarHandle(MethodHandles.lookup(), "polled", VarHandle.class, SoftCompletionQueue.class, long.class);
+    private static final VarHandle UNTOLD =
+            ConstantBootstraps.fieldVarHandle(MethodHandles.lookup(), "untold", VarHandle.class, SoftCompletionQueue.class, boolean.class);
 
     private final SoftDevice device;
     private final int capacity;

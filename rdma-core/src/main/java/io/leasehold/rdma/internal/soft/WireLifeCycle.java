@@ -5,6 +5,7 @@ import io.leasehold.rdma.QueuePairAddress;
 import io.leasehold.rdma.WorkCompletionStatus;
 import io.leasehold.rdma.internal.NicClock;
 import java.io.IOException;
+import java.lang.invoke.ConstantBootstraps;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.time.Duration;
@@ -26,17 +27,10 @@ final class WireLifeCycle {
     private static final long RELEASE_DELAY_NANOS = 1_000_000;
     private static final long WAKE_INTERVAL_NANOS = 1_000_000;
 
-    private static final VarHandle ENDED;
-    private static final VarHandle IN_FLIGHT;
-
-    static {
-        try {
-            ENDED = MethodHandles.lookup().findVarHandle(WireLifeCycle.class, "ended", boolean.class);
-            IN_FLIGHT = MethodHandles.lookup().findVarHandle(WireLifeCycle.class, "inFlight", boolean.class);
-        } catch (ReflectiveOperationException e) {
-            throw new ExceptionInInitializerError(e);
-        }
-    }
+    private static final VarHandle ENDED =
+            ConstantBootstraps.fieldVarHandle(MethodHandles.lookup(), "ended", VarHandle.class, WireLifeCycle.class, boolean.class);
+    private static final VarHandle IN_FLIGHT =
+            ConstantBootstraps.fieldVarHandle(MethodHandles.lookup(), "inFlight", VarHandle.class, WireLifeCycle.class, boolean.class);
 
     private final RemoteWire wire;
     private final WorkQueues own;
