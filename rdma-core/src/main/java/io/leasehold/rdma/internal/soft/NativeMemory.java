@@ -71,11 +71,6 @@ public final class NativeMemory {
         }
     }
 
-    /// Copies, without tearing words that are aligned at the destination.
-    static void write(long source, long destination, int length) {
-        write(ALL, source, ALL, destination, length);
-    }
-
     /// Copies from one space into another, without tearing words that are aligned at the destination.
     ///
     /// @return whether both lived that long; if not, any part of it may have been copied

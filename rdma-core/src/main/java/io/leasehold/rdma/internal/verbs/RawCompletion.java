@@ -6,7 +6,6 @@ import io.leasehold.rdma.WorkCompletionStatus;
 public final class RawCompletion {
     private int status;
     private int vendorError;
-    private int byteLength;
     private int immediate;
     private int sourcePairNumber;
     private int flags;
@@ -22,7 +21,6 @@ public final class RawCompletion {
     void copy(long completion) {
         status = RawMemory.getInt(completion + Abi.Completion.STATUS);
         vendorError = RawMemory.getInt(completion + Abi.Completion.VENDOR_ERROR);
-        byteLength = RawMemory.getInt(completion + Abi.Completion.BYTE_LENGTH);
         immediate = RawMemory.getInt(completion + Abi.Completion.IMMEDIATE);
         sourcePairNumber = RawMemory.getInt(completion + Abi.Completion.SOURCE_PAIR_NUMBER);
         flags = RawMemory.getInt(completion + Abi.Completion.FLAGS);
@@ -36,7 +34,6 @@ public final class RawCompletion {
     void ended(WorkCompletionStatus how) {
         status = how.ordinal();
         vendorError = 0;
-        byteLength = 0;
         immediate = 0;
         sourcePairNumber = 0;
         flags = 0;
@@ -55,11 +52,6 @@ public final class RawCompletion {
     /// The provider's own error number.
     public int vendorError() {
         return vendorError;
-    }
-
-    /// Bytes received or read; undefined if the request failed.
-    public int byteLength() {
-        return byteLength;
     }
 
     /// Immediate data in network byte order, or the key that was invalidated.

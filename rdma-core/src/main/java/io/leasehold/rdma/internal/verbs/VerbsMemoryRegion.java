@@ -48,10 +48,6 @@ public final class VerbsMemoryRegion implements MemoryRegion {
         return kernelNumber;
     }
 
-    boolean isClosed() {
-        return closed;
-    }
-
     /// Whether `[offset, offset + length)` lies in it.
     boolean contains(long offset, long length) {
         return !closed && length >= 0 && offset >= 0 && offset <= lengthBytes - length;

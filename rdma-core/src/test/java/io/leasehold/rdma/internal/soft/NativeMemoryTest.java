@@ -19,7 +19,7 @@ final class NativeMemoryTest {
     @Test
     void copiesEveryAlignmentAndLengthExactly() {
         assertCopies(NativeMemory::read);
-        assertCopies(NativeMemory::write);
+        assertCopies((source, destination, length) -> NativeMemory.write(NativeMemory.ALL, source, NativeMemory.ALL, destination, length));
     }
 
     @Test
@@ -71,7 +71,7 @@ final class NativeMemoryTest {
                     for (int i = 0; i < words; i++) {
                         NativeMemory.putLong(source + i * 8L, n & 0xffff_ffffL | (long) n << 32);
                     }
-                    NativeMemory.write(source, shared.address(), words * 8);
+                    NativeMemory.write(NativeMemory.ALL, source, NativeMemory.ALL, shared.address(), words * 8);
                 }
             });
             MemorySegment seen = arena.allocate(words * 8L + 8, 8);
