@@ -38,6 +38,11 @@ final class CFunction {
         return library.find(name).map(address -> new CFunction(name, address, descriptor, List.of(options)));
     }
 
+    /// A function of libc, with a signature as for [#descriptor].
+    static CFunction ofLibc(String name, String signature, Linker.Option... options) {
+        return find(LINKER.defaultLookup(), name, descriptor(signature), options).orElseThrow();
+    }
+
     /// A descriptor of a function of pointers and ints.
     ///
     /// @param signature the result, then the arguments: `p` pointer or long, `i` int, `b` byte, `v` void

@@ -11,6 +11,7 @@ import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.time.Duration;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// An `rdma_cm_id`, and the queue pair that it connects.
@@ -79,11 +80,6 @@ public final class CmId {
     }
 
     // ---- what is known of it
-
-    /// The channel that it was made on.
-    public CmChannel channel() {
-        return channel;
-    }
 
     /// What its user has attached to it.
     public @Nullable Object context() {
@@ -162,73 +158,57 @@ public final class CmId {
         return failure.toRdmaException("RDMA-CM, " + phase + (peer == null ? "" : " " + peer));
     }
 
-    // ---- addresses
+    private interface Step {
+        void take(long id, Scratch scratch);
+    }
 
-    /// Binds it to an own address.
-    public void bind(SocketAddress address) {
+    /// Calls the library with the native id, under the lock. A failure names `peer`.
+    private void step(String what, Supplier<@Nullable SocketAddress> peer, Step step) {
         lock.lock();
         try (Scratch scratch = new Scratch()) {
-            long id = open("binding it");
-            begin("binding to");
-            try {
-                library.bindAddr(id, SocketAddresses.write(scratch, address));
-            } catch (NativeFailure e) {
-                throw failed(e, address);
-            }
+            step.take(open(what), scratch);
+        } catch (NativeFailure e) {
+            throw failed(e, peer.get());
         } finally {
             lock.unlock();
         }
     }
 
+    // ---- addresses
+
+    /// Binds it to an own address.
+    public void bind(SocketAddress address) {
+        step("binding it", () -> address, (id, scratch) -> {
+            begin("binding to");
+            library.bindAddr(id, SocketAddresses.write(scratch, address));
+        });
+    }
+
     /// Listens for connection requests.
     public void listen(int backlog) {
-        lock.lock();
-        try {
-            long id = open("listening");
+        step("listening", () -> null, (id, _) -> {
             begin("listening");
-            try {
-                library.listen(id, backlog);
-            } catch (NativeFailure e) {
-                throw failed(e, null);
-            }
-        } finally {
-            lock.unlock();
-        }
+            library.listen(id, backlog);
+        });
     }
 
     /// Begins to find the device for an address; an event follows within the timeout.
     ///
     /// @param source an own address, or `null` for any
     public void resolveAddress(@Nullable SocketAddress source, SocketAddress destination, int timeoutMillis) {
-        lock.lock();
-        try (Scratch scratch = new Scratch()) {
-            long id = open("resolving an address");
+        step("resolving an address", () -> destination, (id, scratch) -> {
             begin("resolving the address");
-            try {
-                library.resolveAddr(id, source == null ? 0 : SocketAddresses.write(scratch, source),
-                        SocketAddresses.write(scratch, destination), timeoutMillis);
-            } catch (NativeFailure e) {
-                throw failed(e, destination);
-            }
-        } finally {
-            lock.unlock();
-        }
+            library.resolveAddr(id, source == null ? 0 : SocketAddresses.write(scratch, source),
+                    SocketAddresses.write(scratch, destination), timeoutMillis);
+        });
     }
 
     /// Begins to find a route; an event follows within the timeout.
     public void resolveRoute(int timeoutMillis) {
-        lock.lock();
-        try {
-            long id = open("resolving a route");
+        step("resolving a route", this::peerAddress, (id, _) -> {
             begin("resolving the route to");
-            try {
-                library.resolveRoute(id, timeoutMillis);
-            } catch (NativeFailure e) {
-                throw failed(e, SocketAddresses.read(id + Abi.ConnectionId.PEER_ADDRESS));
-            }
-        } finally {
-            lock.unlock();
-        }
+            library.resolveRoute(id, timeoutMillis);
+        });
     }
 
     // ---- the queue pair
@@ -317,19 +297,11 @@ public final class CmId {
     /// @param receiverNotReadyRetries of messages for which the peer has no receive, 0 to 7
     public void connect(byte[] privateData, int retries, int receiverNotReadyRetries) {
         checkData(privateData, REQUEST_DATA_MAX);
-        lock.lock();
-        try (Scratch scratch = new Scratch()) {
-            long id = open("connecting");
+        step("connecting", this::peerAddress, (id, scratch) -> {
             Managed connection = demandQueuePair("connecting");
             begin("connecting to");
-            try {
-                library.connect(id, parameters(scratch, connection, privateData, retries, receiverNotReadyRetries));
-            } catch (NativeFailure e) {
-                throw failed(e, SocketAddresses.read(id + Abi.ConnectionId.PEER_ADDRESS));
-            }
-        } finally {
-            lock.unlock();
-        }
+            library.connect(id, parameters(scratch, connection, privateData, retries, receiverNotReadyRetries));
+        });
     }
 
     /// Takes a connection request; an event follows.
@@ -338,20 +310,12 @@ public final class CmId {
     /// @param receiverNotReadyRetries of messages for which the peer has no receive, 0 to 7
     public void accept(byte[] privateData, int receiverNotReadyRetries) {
         checkData(privateData, ANSWER_DATA_MAX);
-        lock.lock();
-        try (Scratch scratch = new Scratch()) {
-            long id = open("accepting");
+        step("accepting", this::peerAddress, (id, scratch) -> {
             Managed connection = demandQueuePair("accepting");
             begin("accepting");
-            try {
-                bringUp(id, connection);
-                library.accept(id, parameters(scratch, connection, privateData, 0, receiverNotReadyRetries));
-            } catch (NativeFailure e) {
-                throw failed(e, SocketAddresses.read(id + Abi.ConnectionId.PEER_ADDRESS));
-            }
-        } finally {
-            lock.unlock();
-        }
+            bringUp(id, connection);
+            library.accept(id, parameters(scratch, connection, privateData, 0, receiverNotReadyRetries));
+        });
     }
 
     /// Refuses a connection request.
@@ -359,18 +323,10 @@ public final class CmId {
     /// @param privateData up to [#REJECTION_DATA_MAX] bytes for the peer
     public void reject(byte[] privateData) {
         checkData(privateData, REJECTION_DATA_MAX);
-        lock.lock();
-        try (Scratch scratch = new Scratch()) {
-            long id = open("rejecting");
+        step("rejecting", this::peerAddress, (id, scratch) -> {
             begin("rejecting");
-            try {
-                library.reject(id, copy(scratch, privateData), privateData.length);
-            } catch (NativeFailure e) {
-                throw failed(e, SocketAddresses.read(id + Abi.ConnectionId.PEER_ADDRESS));
-            }
-        } finally {
-            lock.unlock();
-        }
+            library.reject(id, copy(scratch, privateData), privateData.length);
+        });
     }
 
     private static void checkData(byte[] privateData, int most) {

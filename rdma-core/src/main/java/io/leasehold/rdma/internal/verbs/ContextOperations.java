@@ -1,9 +1,7 @@
 package io.leasehold.rdma.internal.verbs;
 
-import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
 import java.lang.invoke.MethodHandle;
 
 /// The data path: what `verbs.h` calls by the function pointers of an `ibv_context`, which never change while it is open.
@@ -12,22 +10,13 @@ import java.lang.invoke.MethodHandle;
 /// while it runs, so it is only for functions that make no system call. Calls allocate nothing.
 final class ContextOperations {
     private static final Linker LINKER = Linker.nativeLinker();
-    private static final FunctionDescriptor THREE =
-            FunctionDescriptor.of(ValueLayout.JAVA_INT, ValueLayout.JAVA_LONG, ValueLayout.JAVA_LONG, ValueLayout.JAVA_LONG);
-    private static final FunctionDescriptor POLL =
-            FunctionDescriptor.of(ValueLayout.JAVA_INT, ValueLayout.JAVA_LONG, ValueLayout.JAVA_INT, ValueLayout.JAVA_LONG);
-    private static final FunctionDescriptor NUMBER =
-            FunctionDescriptor.of(ValueLayout.JAVA_INT, ValueLayout.JAVA_LONG, ValueLayout.JAVA_INT);
-    private static final FunctionDescriptor ONE = FunctionDescriptor.of(ValueLayout.JAVA_INT, ValueLayout.JAVA_LONG);
-    private static final FunctionDescriptor ALLOCATE =
-            FunctionDescriptor.of(ValueLayout.JAVA_LONG, ValueLayout.JAVA_LONG, ValueLayout.JAVA_INT);
-    private static final MethodHandle POST = handle(THREE);
-    private static final MethodHandle POST_CRITICAL = handle(THREE, Linker.Option.critical(false));
-    private static final MethodHandle POLL_CQ = handle(POLL);
-    private static final MethodHandle POLL_CQ_CRITICAL = handle(POLL, Linker.Option.critical(false));
-    private static final MethodHandle REQ_NOTIFY_CQ = handle(NUMBER);
-    private static final MethodHandle ALLOC_MW = handle(ALLOCATE);
-    private static final MethodHandle DEALLOC_MW = handle(ONE);
+    private static final MethodHandle POST = handle("ippp");
+    private static final MethodHandle POST_CRITICAL = handle("ippp", Linker.Option.critical(false));
+    private static final MethodHandle POLL_CQ = handle("ipip");
+    private static final MethodHandle POLL_CQ_CRITICAL = handle("ipip", Linker.Option.critical(false));
+    private static final MethodHandle REQ_NOTIFY_CQ = handle("ipi");
+    private static final MethodHandle ALLOC_MW = handle("ppi");
+    private static final MethodHandle DEALLOC_MW = handle("ip");
 
     private final boolean criticalPost;
     private final boolean criticalPoll;
@@ -57,8 +46,8 @@ final class ContextOperations {
 
     // Calling C is the purpose of this package.
     @SuppressWarnings("restricted")
-    private static MethodHandle handle(FunctionDescriptor descriptor, Linker.Option... options) {
-        return LINKER.downcallHandle(descriptor, options);
+    private static MethodHandle handle(String signature, Linker.Option... options) {
+        return LINKER.downcallHandle(CFunction.descriptor(signature), options);
     }
 
     /// Whether the device's provider has all that windows need.

@@ -1,15 +1,12 @@
 package io.leasehold.rdma.internal.verbs;
 
 import java.lang.foreign.Linker;
-import java.lang.foreign.SymbolLookup;
 
 /// File descriptors that are waited for by poll(2).
 final class Descriptors {
-    private static final SymbolLookup C = Linker.nativeLinker().defaultLookup();
-    private static final CFunction POLL = CFunction.find(C, "poll", CFunction.descriptor("ippi")).orElseThrow();
+    private static final CFunction POLL = CFunction.ofLibc("poll", "ippi");
     // fcntl takes a variable number of arguments.
-    private static final CFunction FCNTL = CFunction.find(C, "fcntl", CFunction.descriptor("iiii"),
-            Linker.Option.firstVariadicArg(2)).orElseThrow();
+    private static final CFunction FCNTL = CFunction.ofLibc("fcntl", "iiii", Linker.Option.firstVariadicArg(2));
     private static final int GET_FLAGS = 3;
     private static final int SET_FLAGS = 4;
     private static final int NONBLOCKING = 0x800;

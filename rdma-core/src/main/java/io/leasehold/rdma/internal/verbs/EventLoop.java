@@ -1,16 +1,13 @@
 package io.leasehold.rdma.internal.verbs;
 
 import java.lang.foreign.Arena;
-import java.lang.foreign.Linker;
-import java.lang.foreign.SymbolLookup;
 import org.jspecify.annotations.Nullable;
 
 /// The thread of a device that waits, in poll(2), for its completion and asynchronous events: the only one that waits in native code.
 final class EventLoop implements AutoCloseable {
-    private static final SymbolLookup C = Linker.nativeLinker().defaultLookup();
-    private static final CFunction PIPE = c("pipe", "ip");
-    private static final CFunction WRITE = c("write", "pipp");
-    private static final CFunction CLOSE = c("close", "ii");
+    private static final CFunction PIPE = CFunction.ofLibc("pipe", "ip");
+    private static final CFunction WRITE = CFunction.ofLibc("write", "pipp");
+    private static final CFunction CLOSE = CFunction.ofLibc("close", "ii");
 
     private final VerbsDevice device;
     private final long context;
@@ -45,10 +42,6 @@ final class EventLoop implements AutoCloseable {
         pipe[1] = RawMemory.getInt(ends + Integer.BYTES);
         Descriptors.nonblocking(RawMemory.getInt(context + Abi.Context.ASYNC_FD));
         Descriptors.nonblocking(RawMemory.getInt(channel + Abi.Handle.CHANNEL_FD));
-    }
-
-    private static CFunction c(String name, String signature) {
-        return CFunction.find(C, name, CFunction.descriptor(signature)).orElseThrow();
     }
 
     /// Until [#close].
