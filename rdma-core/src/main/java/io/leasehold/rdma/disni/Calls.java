@@ -18,10 +18,6 @@ final class Calls {
     private Calls() {
     }
 
-    private static IOException freed(String what) {
-        return Failures.io(RdmaError.CLOSED, what + ": the call was freed");
-    }
-
     /// `ibv_reg_mr`.
     static final class RegMr extends SVCRegMr {
         private final Pd domain;
@@ -39,9 +35,7 @@ final class Calls {
 
         @Override
         public SVCRegMr execute() throws IOException {
-            if (!valid) {
-                throw freed("regMr");
-            }
+            Failures.demandValid(valid, "regMr");
             VerbsProtectionDomain open = domain.open("regMr");
             Set<AccessFlag> rights;
             try {
@@ -85,9 +79,7 @@ final class Calls {
 
         @Override
         public SVCDeregMr execute() throws IOException {
-            if (!valid) {
-                throw freed("deregMr");
-            }
+            Failures.demandValid(valid, "deregMr");
             region.free();
             return this;
         }
@@ -118,9 +110,7 @@ final class Calls {
 
         @Override
         public SVCReqNotify execute() throws IOException {
-            if (!valid) {
-                throw freed("reqNotification");
-            }
+            Failures.demandValid(valid, "reqNotification");
             queue.requestNotification(solicitedOnly);
             return this;
         }

@@ -18,6 +18,12 @@ final class Failures {
         return io(new RdmaException(error, message));
     }
 
+    static void demandValid(boolean valid, String call) throws IOException {
+        if (!valid) {
+            throw io(RdmaError.CLOSED, call + ": the call was freed");
+        }
+    }
+
     static <T> T get(Supplier<T> call) throws IOException {
         try {
             return call.get();

@@ -43,9 +43,7 @@ final class PollCq extends SVCPollCq {
 
     @Override
     public SVCPollCq execute() throws IOException {
-        if (!valid) {
-            throw Failures.io(RdmaError.CLOSED, WHAT + ": the call was freed");
-        }
+        Failures.demandValid(valid, WHAT);
         VerbsCompletionQueue open = queue.open(WHAT);
         polls = 0;
         while (polls < count && open.poll(completion, raw)) {

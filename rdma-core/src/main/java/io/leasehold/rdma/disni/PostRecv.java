@@ -59,19 +59,13 @@ final class PostRecv extends SVCPostRecv {
 
     @Override
     public SVCPostRecv execute() throws IOException {
-        demandValid();
+        Failures.demandValid(valid, WHAT);
         queuePair.open(WHAT);
         PostStatus status = chain.post();
         if (status != PostStatus.POSTED) {
             queuePair.check(status, WHAT, chain.taken(), chain.size());
         }
         return this;
-    }
-
-    private void demandValid() throws IOException {
-        if (!valid) {
-            throw Failures.io(RdmaError.CLOSED, WHAT + ": the call was freed");
-        }
     }
 
     @Override
@@ -87,7 +81,7 @@ final class PostRecv extends SVCPostRecv {
 
     @Override
     public RecvWRMod getWrMod(int i) throws IOException {
-        demandValid();
+        Failures.demandValid(valid, WHAT);
         return receives.get(i);
     }
 }

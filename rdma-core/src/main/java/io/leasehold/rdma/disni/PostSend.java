@@ -96,19 +96,13 @@ final class PostSend extends SVCPostSend {
 
     @Override
     public SVCPostSend execute() throws IOException {
-        demandValid();
+        Failures.demandValid(valid, WHAT);
         queuePair.open(WHAT);
         PostStatus status = chain.post();
         if (status != PostStatus.POSTED) {
             queuePair.check(status, WHAT, 0, chain.size());
         }
         return this;
-    }
-
-    private void demandValid() throws IOException {
-        if (!valid) {
-            throw Failures.io(RdmaError.CLOSED, WHAT + ": the call was freed");
-        }
     }
 
     @Override
@@ -124,7 +118,7 @@ final class PostSend extends SVCPostSend {
 
     @Override
     public SendWRMod getWrMod(int i) throws IOException {
-        demandValid();
+        Failures.demandValid(valid, WHAT);
         return requests.get(i);
     }
 

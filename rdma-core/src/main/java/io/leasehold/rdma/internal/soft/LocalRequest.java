@@ -5,6 +5,7 @@ import io.leasehold.rdma.QueuePair;
 import io.leasehold.rdma.QueuePairAddress;
 import io.leasehold.rdma.RdmaError;
 import io.leasehold.rdma.RdmaException;
+import io.leasehold.rdma.internal.Checks;
 import io.leasehold.rdma.internal.NicClock;
 import java.time.Duration;
 import java.util.Objects;
@@ -42,7 +43,7 @@ final class LocalRequest implements ConnectionRequest, PendingConnection {
     @Override
     public void accept(QueuePair queuePair, byte[] answerData) {
         SoftQueuePair acceptor = target.ownQueuePair(queuePair);
-        SoftDevice.checkPrivateData(answerData);
+        Checks.demandPrivateData(answerData, SoftDevice.MAX_PRIVATE_DATA_BYTES);
         acceptor.startConnecting(this);
         try {
             take("accept");

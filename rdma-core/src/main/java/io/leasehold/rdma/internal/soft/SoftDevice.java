@@ -20,6 +20,7 @@ import io.leasehold.rdma.RdmaException;
 import io.leasehold.rdma.ResourceCounts;
 import io.leasehold.rdma.Tls;
 import io.leasehold.rdma.internal.AsyncEvents;
+import io.leasehold.rdma.internal.Checks;
 import io.leasehold.rdma.internal.DeviceThreads;
 import io.leasehold.rdma.internal.NicClock;
 import io.leasehold.rdma.internal.shared.Threads;
@@ -229,10 +230,10 @@ final class SoftDevice implements RdmaDevice, SoftwareDevice {
 
     @Override
     public CompletionQueue createCompletionQueue(int capacity) {
-        demandRange("capacity", capacity, 1, MAX_COMPLETION_ENTRIES);
+        Checks.demandRange("capacity", capacity, 1, MAX_COMPLETION_ENTRIES);
         return making(() -> {
             if (completionQueues.size() >= MAX_COMPLETION_QUEUES) {
-                throw exhausted("completion queues", MAX_COMPLETION_QUEUES);
+                throw Checks.exhausted("completion queues", MAX_COMPLETION_QUEUES);
             }
             var queue = new SoftCompletionQueue(this, capacity, options.hostility().reorderChance() > 0);
             completionQueues.add(queue);
@@ -262,10 +263,7 @@ final class SoftDevice implements RdmaDevice, SoftwareDevice {
     }
 
     SoftMemoryWindow addWindow(SoftProtectionDomain domain, MemoryWindowType type) {
-        if (!attributes.windowTypes().contains(type)) {
-            throw new RdmaException(RdmaError.UNSUPPORTED, "device " + attributes.name() + " has no memory windows of " + type
-                    + "; it has " + attributes.windowTypes());
-        }
+        Checks.demandWindowType(attributes, type);
         return making(() -> {
             reserve(windowCount, options.maxWindows(), "memory windows");
             KeyEntry entry = keys.allocate();
@@ -283,10 +281,7 @@ final class SoftDevice implements RdmaDevice, SoftwareDevice {
     }
 
     SoftQueuePair addQueuePair(SoftProtectionDomain domain, QueuePairOptions wanted) {
-        demandRange("maxSendRequests", wanted.maxSendRequests(), 1, MAX_WORK_REQUESTS);
-        demandRange("maxReceiveRequests", wanted.maxReceiveRequests(), 0, MAX_WORK_REQUESTS);
-        demandRange("maxInlineBytes", wanted.maxInlineBytes(), 0, MAX_INLINE_BYTES);
-        demandRange("maxReadAtomic", wanted.maxReadAtomic(), 1, MAX_READ_ATOMIC);
+        Checks.demandWithin(attributes, wanted);
         SoftCompletionQueue sends = ownCompletionQueue(wanted.sendQueue());
         SoftCompletionQueue receives = ownCompletionQueue(wanted.receiveQueue());
         return making(() -> addQueuePair(domain, wanted, sends, receives));
@@ -355,18 +350,7 @@ final class SoftDevice implements RdmaDevice, SoftwareDevice {
     private static void reserve(AtomicInteger count, int limit, String what) {
         if (count.incrementAndGet() > limit) {
             count.decrementAndGet();
-            throw exhausted(what, limit);
-        }
-    }
-
-    private static RdmaException exhausted(String what, int limit) {
-        return new RdmaException(RdmaError.OUT_OF_RESOURCES,
-                "all " + limit + " " + what + " of the device are in use; close some, or open the device with more");
-    }
-
-    private static void demandRange(String name, int value, int least, int most) {
-        if (value < least || value > most) {
-            throw new RdmaException(RdmaError.INVALID_ARGUMENT, name + " is " + value + ", outside " + least + " to " + most);
+            throw Checks.exhausted(what, limit);
         }
     }
 
@@ -466,11 +450,8 @@ final class SoftDevice implements RdmaDevice, SoftwareDevice {
     /// Connects a queue pair to the listener at `remote` over the nearest link that reaches it.
     byte[] connect(SoftQueuePair queuePair, EndpointAddress remote, byte[] privateData, Duration timeout) {
         demandOpen();
-        checkPrivateData(privateData);
-        if (!remote.provider().equals(SoftProvider.NAME)) {
-            throw new RdmaException(RdmaError.INVALID_ARGUMENT,
-                    "connecting to " + remote + ": that address is of provider '" + remote.provider() + "', this device 'soft'");
-        }
+        Checks.demandPrivateData(privateData, MAX_PRIVATE_DATA_BYTES);
+        Checks.demandProvider(remote, SoftProvider.NAME);
         SoftDevice near = nearby(remote);
         if (near != null) {
             return connectLocally(queuePair, near, remote, privateData, timeout);
@@ -485,7 +466,7 @@ final class SoftDevice implements RdmaDevice, SoftwareDevice {
     @Override
     public ByteStream connectStream(EndpointAddress remote, byte[] privateData, Duration timeout) {
         demandOpen();
-        checkPrivateData(privateData);
+        Checks.demandPrivateData(privateData, MAX_PRIVATE_DATA_BYTES);
         return new TcpDialler(this, remote).stream(privateData, timeout);
     }
 
@@ -568,13 +549,6 @@ final class SoftDevice implements RdmaDevice, SoftwareDevice {
             }
         } else {
             queuePair.linkProblem("no link of " + options.links() + " reaches it");
-        }
-    }
-
-    static void checkPrivateData(byte[] privateData) {
-        if (privateData.length > MAX_PRIVATE_DATA_BYTES) {
-            throw new RdmaException(RdmaError.INVALID_ARGUMENT,
-                    "private data of " + privateData.length + " bytes; at most " + MAX_PRIVATE_DATA_BYTES + " are possible");
         }
     }
 

@@ -9,8 +9,10 @@ import io.leasehold.rdma.QueuePair;
 import io.leasehold.rdma.QueuePairOptions;
 import io.leasehold.rdma.RdmaError;
 import io.leasehold.rdma.RdmaException;
+import io.leasehold.rdma.internal.Checks;
 import java.lang.foreign.MemorySegment;
 import java.util.Set;
+import java.util.function.Supplier;
 
 /// A protection domain: an identity, and a count of what belongs to it.
 final class SoftProtectionDomain implements ProtectionDomain {
@@ -28,39 +30,24 @@ final class SoftProtectionDomain implements ProtectionDomain {
 
     @Override
     public MemoryRegion register(MemorySegment memory, Set<AccessFlag> access) {
-        if (!memory.isNative() || memory.byteSize() == 0) {
-            throw new RdmaException(RdmaError.INVALID_ARGUMENT,
-                    "memory " + memory + " cannot be registered; give a native segment that is not empty");
-        }
-        int mask = AccessFlag.mask(access.toArray(AccessFlag[]::new));
-        if ((AccessFlag.REMOTE_WRITE.in(mask) || AccessFlag.REMOTE_ATOMIC.in(mask)) && !AccessFlag.LOCAL_WRITE.in(mask)) {
-            throw new RdmaException(RdmaError.INVALID_ARGUMENT, "access " + access + " needs LOCAL_WRITE as well");
-        }
-        adopt();
-        try {
-            return device.addRegion(this, memory, mask);
-        } catch (RuntimeException e) {
-            disown();
-            throw e;
-        }
+        int mask = Checks.registrationMask(memory, access);
+        return adopting(() -> device.addRegion(this, memory, mask));
     }
 
     @Override
     public MemoryWindow allocateMemoryWindow(MemoryWindowType type) {
-        adopt();
-        try {
-            return device.addWindow(this, type);
-        } catch (RuntimeException e) {
-            disown();
-            throw e;
-        }
+        return adopting(() -> device.addWindow(this, type));
     }
 
     @Override
     public QueuePair createQueuePair(QueuePairOptions options) {
+        return adopting(() -> device.addQueuePair(this, options));
+    }
+
+    private <T> T adopting(Supplier<T> making) {
         adopt();
         try {
-            return device.addQueuePair(this, options);
+            return making.get();
         } catch (RuntimeException e) {
             disown();
             throw e;

@@ -4,6 +4,7 @@ import io.leasehold.rdma.QueuePair;
 import io.leasehold.rdma.QueuePairAddress;
 import io.leasehold.rdma.RdmaError;
 import io.leasehold.rdma.RdmaException;
+import io.leasehold.rdma.internal.Checks;
 import io.leasehold.rdma.internal.stream.ByteStream;
 import io.leasehold.rdma.internal.stream.StreamRequest;
 import io.leasehold.rdma.internal.tls.TlsChannel;
@@ -68,7 +69,7 @@ final class TcpRequest implements StreamRequest, PendingConnection {
     @Override
     public void accept(QueuePair queuePair, byte[] answerData) {
         SoftQueuePair acceptor = device.ownQueuePair(queuePair);
-        SoftDevice.checkPrivateData(answerData);
+        Checks.demandPrivateData(answerData, SoftDevice.MAX_PRIVATE_DATA_BYTES);
         acceptor.startConnecting(this);
         if (!take()) {
             acceptor.stopConnecting(this);

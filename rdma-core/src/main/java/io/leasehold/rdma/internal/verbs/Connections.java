@@ -7,6 +7,7 @@ import io.leasehold.rdma.QueuePairAddress;
 import io.leasehold.rdma.RdmaError;
 import io.leasehold.rdma.RdmaException;
 import io.leasehold.rdma.Tls;
+import io.leasehold.rdma.internal.Checks;
 import io.leasehold.rdma.internal.Lobby;
 import io.leasehold.rdma.internal.NicClock;
 import io.leasehold.rdma.internal.tls.Handshake;
@@ -130,7 +131,7 @@ final class Connections {
             }
         } finally {
             if (!served) {
-                close(socket);
+                Exchange.close(socket);
                 lobby.leave(socket);
             }
         }
@@ -160,17 +161,8 @@ final class Connections {
         } finally {
             lobby.leave(socket);
             if (!kept) {
-                close(socket);
+                Exchange.close(socket);
             }
-        }
-    }
-
-    private static void close(Socket socket) {
-        try {
-            socket.close();
-        } catch (IOException e) {
-            // It is of no further use either way.
-            return;
         }
     }
 
@@ -243,13 +235,6 @@ final class Connections {
         return data;
     }
 
-    static void checkPrivateData(byte[] privateData) {
-        if (privateData.length > PRIVATE_DATA_MAX) {
-            throw new RdmaException(RdmaError.INVALID_ARGUMENT,
-                    "private data of " + privateData.length + " bytes; at most " + PRIVATE_DATA_MAX + " are possible");
-        }
-    }
-
     // ---- connecting
 
     /// A connection on its way: closing its socket is how whoever waits is made to fail.
@@ -260,13 +245,13 @@ final class Connections {
         @Override
         public void cancel(String cause) {
             broken = cause;
-            close(socket);
+            Exchange.close(socket);
         }
     }
 
     byte[] connect(VerbsQueuePair queuePair, EndpointAddress remote, byte[] privateData, Duration timeout) {
-        checkPrivateData(privateData);
-        check(remote);
+        Checks.demandPrivateData(privateData, PRIVATE_DATA_MAX);
+        Checks.demandProvider(remote, VerbsProvider.NAME);
         long start = NicClock.nanos();
         long deadline = NicClock.deadline(timeout);
         var dial = new Dial();
@@ -284,7 +269,7 @@ final class Connections {
                 body.writeShort(privateData.length);
                 body.write(privateData);
             });
-            Exchange.Frame answer = expect(exchange.receive(deadline), Exchange.ACCEPT, remote);
+            Exchange.Frame answer = expect(exchange.receive(deadline), Exchange.ACCEPT);
             PeerInfo peer = PeerInfo.read(answer.body());
             byte[] data = readPrivateData(answer.body());
             phase = "bringing the queue pair up";
@@ -292,7 +277,7 @@ final class Connections {
             queuePair.send(dial);
             exchange.send(Exchange.READY, _ -> { });
             // Before that the peer could receive what we send, and not answer it.
-            expect(exchange.receive(deadline), Exchange.UP, remote);
+            expect(exchange.receive(deadline), Exchange.UP);
             queuePair.comeUp(dial, exchange);
             up = true;
             return data;
@@ -304,7 +289,7 @@ final class Connections {
             throw failed(e.error(), remote, phase, start, sentence(e), e);
         } finally {
             if (!up) {
-                close(dial.socket);
+                Exchange.close(dial.socket);
                 giveUp(queuePair, dial);
             }
         }
@@ -325,13 +310,6 @@ final class Connections {
         }
     }
 
-    private static void check(EndpointAddress remote) {
-        if (!remote.provider().equals(VerbsProvider.NAME)) {
-            throw new RdmaException(RdmaError.INVALID_ARGUMENT,
-                    "connecting to " + remote + ": that address is of provider '" + remote.provider() + "', this device 'verbs'");
-        }
-    }
-
     private static RdmaError error(IOException failure, String phase) {
         if (failure instanceof SocketTimeoutException) {
             return RdmaError.TIMEOUT;
@@ -343,7 +321,7 @@ final class Connections {
                 : phase.equals("reaching it") ? RdmaError.UNREACHABLE : RdmaError.REJECTED;
     }
 
-    private static Exchange.Frame expect(Exchange.Frame frame, int type, EndpointAddress remote) throws IOException {
+    private static Exchange.Frame expect(Exchange.Frame frame, int type) throws IOException {
         if (frame.type() == Exchange.REJECT) {
             String reason = frame.body().readUTF();
             if (reason.equals(Handshake.TLS_REQUIRED)) {
@@ -362,7 +340,7 @@ final class Connections {
     /// What is to know of a queue pair whose address its owner gave us.
     PeerInfo ask(QueuePairAddress address, Duration timeout) {
         EndpointAddress remote = address.endpoint();
-        check(remote);
+        Checks.demandProvider(remote, VerbsProvider.NAME);
         VerbsQueuePair near = remote.device() == deviceId ? device.queuePair(address.number()) : null;
         if (near != null) {
             return near.info();
@@ -374,7 +352,7 @@ final class Connections {
                 body.writeLong(remote.device());
                 body.writeInt(address.number());
             });
-            return PeerInfo.read(expect(exchange.receive(deadline), Exchange.TELL, remote).body());
+            return PeerInfo.read(expect(exchange.receive(deadline), Exchange.TELL).body());
         } catch (IOException e) {
             throw asking(error(e, "reaching it"), address, e.getMessage(), e);
         } catch (RdmaException e) {
@@ -425,7 +403,7 @@ final class Connections {
                     body.writeLong(deviceId);
                     body.writeInt(queuePair.number());
                 });
-                expect(exchange.receive(deadline), Exchange.JOINED, remote);
+                expect(exchange.receive(deadline), Exchange.JOINED);
                 met = queuePair.meet(remote.device(), peer.number(), exchange);
                 if (met) {
                     return;
@@ -434,7 +412,7 @@ final class Connections {
                 queuePair.linkProblem(String.valueOf(e.getMessage()));
             } finally {
                 if (!met) {
-                    close(socket);
+                    Exchange.close(socket);
                 }
             }
             // It may come yet, or be there again; its owner says how long to wait.

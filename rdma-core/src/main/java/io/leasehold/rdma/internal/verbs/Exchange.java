@@ -173,6 +173,10 @@ final class Exchange implements AutoCloseable {
 
     @Override
     public void close() {
+        close(socket);
+    }
+
+    static void close(Socket socket) {
         try {
             socket.close();
         } catch (IOException e) {

@@ -5,6 +5,7 @@ import io.leasehold.rdma.QueuePair;
 import io.leasehold.rdma.QueuePairAddress;
 import io.leasehold.rdma.RdmaError;
 import io.leasehold.rdma.RdmaException;
+import io.leasehold.rdma.internal.Checks;
 import io.leasehold.rdma.internal.NicClock;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
@@ -70,7 +71,7 @@ final class IncomingRequest implements ConnectionRequest, PendingConnection {
 
     @Override
     public void accept(QueuePair queuePair, byte[] answer) {
-        Connections.checkPrivateData(answer);
+        Checks.demandPrivateData(answer, Connections.PRIVATE_DATA_MAX);
         VerbsQueuePair own = device.ownQueuePair(queuePair);
         begin();
         State next = State.OPEN;

@@ -17,6 +17,7 @@ import io.leasehold.rdma.ResourceCounts;
 import io.leasehold.rdma.Tls;
 import io.leasehold.rdma.WorkCompletion;
 import io.leasehold.rdma.internal.AsyncEvents;
+import io.leasehold.rdma.internal.Checks;
 import io.leasehold.rdma.internal.DeviceThreads;
 import io.leasehold.rdma.internal.NicClock;
 import java.io.IOException;
@@ -209,17 +210,6 @@ public final class VerbsDevice implements RdmaDevice {
         }
     }
 
-    private static RdmaException exhausted(String what, int limit) {
-        return new RdmaException(RdmaError.OUT_OF_RESOURCES,
-                "all " + limit + " " + what + " of the device are in use; close some, or open the device with more");
-    }
-
-    private static void demandRange(String name, int value, int least, int most) {
-        if (value < least || value > most) {
-            throw new RdmaException(RdmaError.INVALID_ARGUMENT, name + " is " + value + ", outside " + least + " to " + most);
-        }
-    }
-
     @Override
     public ProtectionDomain allocateProtectionDomain() {
         return making("a protection domain", () -> {
@@ -235,11 +225,11 @@ public final class VerbsDevice implements RdmaDevice {
 
     @Override
     public CompletionQueue createCompletionQueue(int capacity) {
-        demandRange("capacity", capacity, 1, limits.maxCompletionEntries());
+        Checks.demandRange("capacity", capacity, 1, limits.maxCompletionEntries());
         return making("a completion queue of " + capacity + " entries", () -> {
             int slot = completionQueues.reserve();
             if (slot < 0) {
-                throw exhausted("completion queues", limits.maxCompletionQueues());
+                throw Checks.exhausted("completion queues", limits.maxCompletionQueues());
             }
             try {
                 var queue = new VerbsCompletionQueue(this, slot, library.createCq(opened.context(), capacity, slot, channel));
@@ -260,7 +250,7 @@ public final class VerbsDevice implements RdmaDevice {
         return making("a memory region of " + memory.byteSize() + " bytes (the locked-memory limit is "
                 + OpenedContext.lockedMemoryLimit() + ")", () -> {
             if (regions.size() >= limits.maxRegions()) {
-                throw exhausted("memory regions", limits.maxRegions());
+                throw Checks.exhausted("memory regions", limits.maxRegions());
             }
             var region = new VerbsMemoryRegion(domain, memory, access,
                     library.regMr(domain.pointer(), memory.address(), memory.byteSize(), access));
@@ -284,13 +274,10 @@ public final class VerbsDevice implements RdmaDevice {
     }
 
     VerbsMemoryWindow addWindow(VerbsProtectionDomain domain, MemoryWindowType type) {
-        if (!limits.windowTypes().contains(type)) {
-            throw new RdmaException(RdmaError.UNSUPPORTED, "device " + limits.name() + " has no memory windows of " + type
-                    + "; it has " + limits.windowTypes());
-        }
+        Checks.demandWindowType(limits, type);
         return making("a memory window", () -> {
             if (allWindows.size() >= limits.maxWindows()) {
-                throw exhausted("memory windows", limits.maxWindows());
+                throw Checks.exhausted("memory windows", limits.maxWindows());
             }
             long pointer = operations.allocateWindow(domain.pointer(),
                     type == MemoryWindowType.TYPE_1 ? Abi.WINDOW_TYPE_1 : Abi.WINDOW_TYPE_2);
@@ -325,18 +312,15 @@ public final class VerbsDevice implements RdmaDevice {
     }
 
     VerbsQueuePair addQueuePair(VerbsProtectionDomain domain, QueuePairOptions wanted, int sendScatters, int receiveScatters) {
-        demandRange("maxSendRequests", wanted.maxSendRequests(), 1, limits.maxWorkRequests());
-        demandRange("maxReceiveRequests", wanted.maxReceiveRequests(), 0, limits.maxWorkRequests());
-        demandRange("maxInlineBytes", wanted.maxInlineBytes(), 0, limits.maxInlineBytes());
-        demandRange("maxReadAtomic", wanted.maxReadAtomic(), 1, limits.maxReadAtomic());
-        demandRange("max_send_sge", sendScatters, 1, opened.maxScatters());
-        demandRange("max_recv_sge", receiveScatters, 1, opened.maxScatters());
+        Checks.demandWithin(limits, wanted);
+        Checks.demandRange("max_send_sge", sendScatters, 1, opened.maxScatters());
+        Checks.demandRange("max_recv_sge", receiveScatters, 1, opened.maxScatters());
         VerbsCompletionQueue sends = ownCompletionQueue(wanted.sendQueue());
         VerbsCompletionQueue receives = ownCompletionQueue(wanted.receiveQueue());
         return making("a queue pair", () -> {
             int slot = queuePairs.reserve();
             if (slot < 0) {
-                throw exhausted("queue pairs", limits.maxQueuePairs());
+                throw Checks.exhausted("queue pairs", limits.maxQueuePairs());
             }
             boolean made = false;
             try {

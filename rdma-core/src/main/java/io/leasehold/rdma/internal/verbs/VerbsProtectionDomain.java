@@ -9,6 +9,7 @@ import io.leasehold.rdma.QueuePair;
 import io.leasehold.rdma.QueuePairOptions;
 import io.leasehold.rdma.RdmaError;
 import io.leasehold.rdma.RdmaException;
+import io.leasehold.rdma.internal.Checks;
 import java.lang.foreign.MemorySegment;
 import java.util.Set;
 import java.util.function.Supplier;
@@ -43,14 +44,7 @@ public final class VerbsProtectionDomain implements ProtectionDomain {
 
     @Override
     public MemoryRegion register(MemorySegment memory, Set<AccessFlag> access) {
-        if (!memory.isNative() || memory.byteSize() == 0) {
-            throw new RdmaException(RdmaError.INVALID_ARGUMENT,
-                    "memory " + memory + " cannot be registered; give a native segment that is not empty");
-        }
-        int mask = AccessFlag.mask(access.toArray(AccessFlag[]::new));
-        if ((AccessFlag.REMOTE_WRITE.in(mask) || AccessFlag.REMOTE_ATOMIC.in(mask)) && !AccessFlag.LOCAL_WRITE.in(mask)) {
-            throw new RdmaException(RdmaError.INVALID_ARGUMENT, "access " + access + " needs LOCAL_WRITE as well");
-        }
+        int mask = Checks.registrationMask(memory, access);
         return adopting(() -> device.addRegion(this, memory, mask));
     }
 

@@ -13,9 +13,9 @@ import io.leasehold.rdma.RdmaException;
 import io.leasehold.rdma.SendBatch;
 import io.leasehold.rdma.WorkCompletion;
 import io.leasehold.rdma.WorkCompletionStatus;
+import io.leasehold.rdma.internal.Checks;
 import io.leasehold.rdma.internal.NicClock;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
@@ -452,18 +452,7 @@ public final class VerbsQueuePair implements QueuePair {
 
     private void demand(String transition, QueuePairState... from) {
         demandOpen(transition);
-        QueuePairState now = queues.state();
-        if (pending != null) {
-            throw new RdmaException(RdmaError.INVALID_STATE,
-                    "queue pair " + number() + " is being connected; " + transition + " is not possible");
-        }
-        for (QueuePairState allowed : from) {
-            if (now == allowed) {
-                return;
-            }
-        }
-        throw new RdmaException(RdmaError.INVALID_STATE, "queue pair " + number() + " is in " + now + "; " + transition
-                + " is possible from " + List.of(from));
+        Checks.demandState(number(), transition, queues.state(), pending != null, from);
     }
 
     // ---- connecting
