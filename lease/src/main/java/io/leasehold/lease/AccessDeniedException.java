@@ -10,10 +10,6 @@ public final class AccessDeniedException extends LeaseException {
         super(Effect.NONE, false, message, cause);
     }
 
-    AccessDeniedException(String message) {
-        this(message, null);
-    }
-
     /// Reports an access that is not allowed: nothing was read or changed.
     public static AccessDeniedException of(String message, @Nullable Throwable cause) {
         return new AccessDeniedException(message, cause);

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -25,26 +26,13 @@ final class ClusterNames {
         this.parts = parts;
     }
 
-    /// A kind of thing that has names: what to do with one of them at its node, by its name there.
-    interface Kind<T> {
-        /// What the kind is called in the catalogue.
-        String name();
-
-        /// Opens it.
-        ///
-        /// @throws NoSuchNameException if there is none
-        T open(Session part, String local);
-
-        /// Makes it.
-        T create(Session part, String local);
-
-        /// Destroys it.
-        ///
-        /// @throws NoSuchNameException if there is none
-        void destroy(Session part, String local);
-
-        /// Whether there may be more of it on other nodes, under the same name there.
-        boolean isSpread();
+    /// A kind of thing that has names: what to do with one of them at its node, by its name there. Opening and destroying throw
+    /// [NoSuchNameException] if there is none.
+    ///
+    /// @param name what the kind is called in the catalogue
+    /// @param isSpread whether there may be more of it on other nodes, under the same name there
+    record Kind<T>(String name, BiFunction<Session, String, T> open, BiFunction<Session, String, T> create,
+            BiConsumer<Session, String> destroy, boolean isSpread) {
     }
 
     /// Opens what `name` means.
@@ -58,7 +46,7 @@ final class ClusterNames {
             Catalogue.Entry entry = find(kind, name, placement != null);
             if (entry.isSet()) {
                 try {
-                    return kind.open(parts.apply(entry.node()), ReservedNames.local(name, entry.word()));
+                    return kind.open.apply(parts.apply(entry.node()), ReservedNames.local(name, entry.word()));
                 } catch (NoSuchNameException e) {
                     if (placement == null) {
                         throw new NoSuchNameException("there is no " + kind.name() + " '" + name + "': it was freed, or lost when node "
@@ -87,7 +75,7 @@ final class ClusterNames {
             long word = catalogue.word(node);
             T made;
             try {
-                made = kind.create(parts.apply(node), ReservedNames.local(name, word));
+                made = kind.create.apply(parts.apply(node), ReservedNames.local(name, word));
             } catch (CapacityException | NodeUnavailableException e) {
                 failure = failure == null ? e : failure;
                 continue;
@@ -193,7 +181,7 @@ final class ClusterNames {
     /// Destroys what no name means any more. If its node cannot be reached it stays there until the node ends.
     private <T> void sweep(Kind<T> kind, int node, String local) {
         try {
-            kind.destroy(parts.apply(node), local);
+            kind.destroy.accept(parts.apply(node), local);
         } catch (NoSuchNameException _) {
             // It was never there, or is gone with the run of the node that had it.
         } catch (LeaseException e) {

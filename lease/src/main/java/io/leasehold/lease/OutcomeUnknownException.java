@@ -19,10 +19,6 @@ public final class OutcomeUnknownException extends LeaseException {
         super(Effect.UNKNOWN, false, message, cause);
     }
 
-    OutcomeUnknownException(String message) {
-        this(message, null);
-    }
-
     /// For structures made of leases, which were changed by an operation whose result cannot be known any more.
     public static OutcomeUnknownException of(String message, @Nullable Throwable cause) {
         return new OutcomeUnknownException(message, cause);

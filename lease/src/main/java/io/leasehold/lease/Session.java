@@ -37,6 +37,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /// A client's identity and liveness at a memory node, or at those of a cluster: what it holds (leases, memory bound to it) lives as
@@ -211,7 +212,7 @@ public final class Session implements AutoCloseable {
     /// @hidden
     @InternalApi
     public Session companion(String address) {
-        return new Session(nodes.companions().at(address), false);
+        return new Session(nodes.any().life().companions().at(address), false);
     }
 
     /// Connects to a node whose address is given as text, as `10.0.0.1:7471` or `soft:10.0.0.1:7471`.
@@ -440,7 +441,7 @@ public final class Session implements AutoCloseable {
         if (names == null) {
             return new NodeNames(nodes.at(nodes.order(placement).getFirst())).openNamed(name, bytes, true);
         }
-        NamedMemory memory = names.open(new NamedKind(name, bytes), name, placement);
+        NamedMemory memory = names.open(named(name, bytes), name, placement);
         if (memory.lengthBytes() != bytes) {
             throw new NoSuchNameException("named memory '" + name + "' has " + memory.lengthBytes() + " bytes, not " + bytes);
         }
@@ -454,41 +455,16 @@ public final class Session implements AutoCloseable {
         if (names == null) {
             return new NodeNames(nodes.only("open")).openNamed(name, 0, false);
         }
-        return names.open(new NamedKind(name, 0), name, null);
+        return names.open(named(name, 0), name, null);
     }
 
     /// Named memory, as a cluster's catalogue keeps it.
     ///
     /// @param known by its users
-    private record NamedKind(String known, long bytes) implements ClusterNames.Kind<NamedMemory> {
-        @Override
-        public String name() {
-            return "named memory";
-        }
-
-        @Override
-        public NamedMemory open(Session part, String local) {
-            return called(part.open(local));
-        }
-
-        @Override
-        public NamedMemory create(Session part, String local) {
-            return called(part.openOrCreate(local, bytes));
-        }
-
-        private NamedMemory called(NamedMemory memory) {
-            return Identity.of(memory).handle(known, memory.created());
-        }
-
-        @Override
-        public void destroy(Session part, String local) {
-            part.freeNamed(local);
-        }
-
-        @Override
-        public boolean isSpread() {
-            return false;
-        }
+    private static ClusterNames.Kind<NamedMemory> named(String known, long bytes) {
+        UnaryOperator<NamedMemory> called = memory -> Identity.of(memory).handle(known, memory.created());
+        return new ClusterNames.Kind<>("named memory", (part, local) -> called.apply(part.open(local)),
+                (part, local) -> called.apply(part.openOrCreate(local, bytes)), Session::freeNamed, false);
     }
 
     /// The heaps and the named memory that the session may read, in the order of their creation. Names that come or go meanwhile may be
@@ -504,7 +480,7 @@ public final class Session implements AutoCloseable {
         if (names == null) {
             nodes.only("free").call("free " + name, new FreeNamed(name), Done.class);
         } else {
-            names.free(new NamedKind(name, 0), name, Session::freeNamed);
+            names.free(named(name, 0), name, Session::freeNamed);
         }
     }
 
@@ -520,7 +496,7 @@ public final class Session implements AutoCloseable {
             Duration patience = Duration.ofNanos(nodes.only("resize").requestTimeoutNanos());
             return new Resizing(this, RANDOM_IDS).resize(name, bytes, patience);
         }
-        ClusterNames.Place place = names.place(new NamedKind(name, bytes), name);
+        ClusterNames.Place place = names.place(named(name, bytes), name);
         NamedMemory memory = on(place.node()).resize(place.local(), bytes);
         return Identity.of(memory).handle(name, false);
     }
@@ -550,7 +526,7 @@ public final class Session implements AutoCloseable {
         if (names == null) {
             return new NodeNames(nodes.only("open heap")).openHeap(name, rootBytes, true);
         }
-        RemoteHeap heap = names.open(new Heaps(rootBytes), name, Placement.anywhere());
+        RemoteHeap heap = names.open(heaps(rootBytes), name, Placement.anywhere());
         if (heap.rootBytes() < rootBytes) {
             throw new NoSuchNameException(
                     "the root of heap '" + name + "' has " + heap.rootBytes() + " bytes, less than " + rootBytes);
@@ -562,35 +538,13 @@ public final class Session implements AutoCloseable {
     ///
     /// @throws NoSuchNameException if there is none
     public RemoteHeap openHeap(String name) {
-        return names == null ? new NodeNames(nodes.only("open heap")).openHeap(name, 0, false) : names.open(new Heaps(0), name, null);
+        return names == null ? new NodeNames(nodes.only("open heap")).openHeap(name, 0, false) : names.open(heaps(0), name, null);
     }
 
     /// Heaps, as a cluster's catalogue keeps them: the root is where the catalogue says, and each node may have a part.
-    private record Heaps(long rootBytes) implements ClusterNames.Kind<RemoteHeap> {
-        @Override
-        public String name() {
-            return "heap";
-        }
-
-        @Override
-        public RemoteHeap open(Session part, String local) {
-            return part.openHeap(local);
-        }
-
-        @Override
-        public RemoteHeap create(Session part, String local) {
-            return part.openHeap(local, rootBytes);
-        }
-
-        @Override
-        public void destroy(Session part, String local) {
-            part.destroyHeap(local);
-        }
-
-        @Override
-        public boolean isSpread() {
-            return true;
-        }
+    private static ClusterNames.Kind<RemoteHeap> heaps(long rootBytes) {
+        return new ClusterNames.Kind<>("heap", Session::openHeap, (part, local) -> part.openHeap(local, rootBytes), Session::destroyHeap,
+                true);
     }
 
     /// Destroys a heap with all that is in it; leases on it end.
@@ -598,7 +552,7 @@ public final class Session implements AutoCloseable {
         if (names == null) {
             nodes.only("destroy heap").call("destroy heap " + name, new DestroyHeap(name), Done.class);
         } else {
-            names.free(new Heaps(0), name, Session::destroyHeap);
+            names.free(heaps(0), name, Session::destroyHeap);
         }
     }
 
@@ -613,7 +567,7 @@ public final class Session implements AutoCloseable {
             check.accept(heap);
             new NodeNames(nodes.only("destroy heap")).destroyHeap(heap.identity());
         } else {
-            names.free(new Heaps(0), name, (part, local) -> part.destroyHeap(local, check));
+            names.free(heaps(0), name, (part, local) -> part.destroyHeap(local, check));
         }
     }
 

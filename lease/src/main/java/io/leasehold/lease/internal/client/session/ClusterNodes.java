@@ -42,8 +42,8 @@ public final class ClusterNodes implements SessionNodes {
     private final ReentrantLock[] connecting = new ReentrantLock[LOCKS];
     private final AtomicReferenceArray<@Nullable Failure> failures = new AtomicReferenceArray<>(NODES_MAX);
     private final AtomicInteger turn;
-    private final Companions companions;
     private volatile @Nullable Future<?> idleChecks;
+    private volatile @Nullable SessionCore first;
     private volatile boolean closed;
 
     /// What the session needs of a `Cluster`.
@@ -66,7 +66,6 @@ public final class ClusterNodes implements SessionNodes {
         this.ownsDevice = ownsDevice;
         this.options = options;
         this.ids = ids;
-        companions = new Companions(device, options, ids);
         turn = new AtomicInteger(ids.get().hashCode() & 0xffff);
         for (int i = 0; i < LOCKS; i++) {
             connecting[i] = new ReentrantLock();
@@ -82,7 +81,7 @@ public final class ClusterNodes implements SessionNodes {
         NodeUnavailableException failure = null;
         for (int number : order(Placement.anywhere())) {
             try {
-                at(number);
+                first = at(number);
                 return;
             } catch (NodeUnavailableException e) {
                 failure = failure == null ? e : failure;
@@ -168,7 +167,7 @@ public final class ClusterNodes implements SessionNodes {
 
     @Override
     public SessionCore any() {
-        return connected().findFirst().orElseThrow().first();
+        return Objects.requireNonNull(first);
     }
 
     @Override
@@ -226,11 +225,6 @@ public final class ClusterNodes implements SessionNodes {
     }
 
     @Override
-    public Companions companions() {
-        return companions;
-    }
-
-    @Override
     public List<Integer> numbers() {
         return cluster.members.get().stream().map(ClusterMember::number).toList();
     }
@@ -248,7 +242,6 @@ public final class ClusterNodes implements SessionNodes {
             connecting[i].unlock();
         }
         connected().forEach(SessionLife::close);
-        companions.close();
         if (ownsDevice) {
             device.close();
         }

@@ -48,11 +48,6 @@ final class ClusterSuccessor implements SessionNodes {
     }
 
     @Override
-    public Companions companions() {
-        return origin.companions();
-    }
-
-    @Override
     public List<Integer> numbers() {
         return origin.numbers();
     }

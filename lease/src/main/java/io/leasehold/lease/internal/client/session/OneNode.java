@@ -38,11 +38,6 @@ public record OneNode(SessionCore core, boolean owned) implements SessionNodes {
     }
 
     @Override
-    public Companions companions() {
-        return core.life().companions();
-    }
-
-    @Override
     public List<Integer> numbers() {
         return List.of(core.node());
     }

@@ -443,7 +443,7 @@ public final class SessionCore {
         return connector.isOffered(feature);
     }
 
-    SessionLife life() {
+    public SessionLife life() {
         return resumable.life();
     }
 
@@ -523,10 +523,6 @@ public final class SessionCore {
 
     public ClusterClock clock() {
         return clock;
-    }
-
-    CallbackQueue callbacks() {
-        return callbacks;
     }
 
     public ControlChannel control() {

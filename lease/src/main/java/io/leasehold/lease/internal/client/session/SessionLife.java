@@ -94,7 +94,7 @@ public final class SessionLife {
         return first.current();
     }
 
-    Companions companions() {
+    public Companions companions() {
         return companions;
     }
 

@@ -31,9 +31,6 @@ public sealed interface SessionNodes extends AutoCloseable permits OneNode, Clus
     /// The same nodes, each with a session that is open; see [Session#successor].
     SessionNodes successor(long timeoutNanos);
 
-    /// The sessions at further nodes, which close with the program's session.
-    Companions companions();
-
     @Override
     void close();
 }
