@@ -85,10 +85,6 @@ public final class CodecOutput {
         return size;
     }
 
-    void clear() {
-        size = 0;
-    }
-
     void copyTo(MemorySegment into) {
         MemorySegment.copy(segment, 0, into, 0, size);
     }

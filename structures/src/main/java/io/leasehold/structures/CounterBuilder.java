@@ -1,6 +1,5 @@
 package io.leasehold.structures;
 
-import io.leasehold.structures.internal.counter.CounterType;
 import io.leasehold.structures.internal.type.HandleSettings;
 import java.time.Duration;
 import java.util.Objects;
@@ -52,6 +51,6 @@ public final class CounterBuilder {
     ///
     /// @throws IllegalArgumentException if the name is that of a map or a queue
     public RemoteAtomicLong open() {
-        return client.own(new RemoteAtomicLong(name, CounterType.TYPE.open(client.opener, name, settings)));
+        return client.own(new RemoteAtomicLong(client.opener, name, settings));
     }
 }

@@ -234,7 +234,7 @@ public final class Leasehold implements AutoCloseable {
         List<AutoCloseable> all = new ArrayList<>();
         locks.values().forEach(lock -> all.add(lock::close));
         handles.stream().sorted(Comparator.comparing(handle -> !(handle instanceof RemoteQueue))).forEach(all::add);
-        all.add(opener);
+        all.add(opener.shares()::close);
         all.addAll(arenas);
         all.add(closeRest::run);
         List<Throwable> failures = new ArrayList<>();

@@ -2,7 +2,13 @@ package io.leasehold.structures;
 
 import io.leasehold.lease.Session;
 import io.leasehold.structures.internal.counter.CounterStore;
+import io.leasehold.structures.internal.counter.CounterType;
 import io.leasehold.structures.internal.handle.Share;
+import io.leasehold.structures.internal.retry.Pacing;
+import io.leasehold.structures.internal.retry.RetryBudget;
+import io.leasehold.structures.internal.retry.TimeLimit;
+import io.leasehold.structures.internal.type.HandleSettings;
+import io.leasehold.structures.internal.type.Opener;
 import java.util.Objects;
 import java.util.function.LongUnaryOperator;
 
@@ -14,10 +20,14 @@ import java.util.function.LongUnaryOperator;
 public final class RemoteAtomicLong implements AutoCloseable {
     private final String name;
     private final Share<CounterStore> store;
+    private final TimeLimit timeout;
+    private final Pacing pacing;
 
-    RemoteAtomicLong(String name, Share<CounterStore> store) {
+    RemoteAtomicLong(Opener opener, String name, HandleSettings settings) {
         this.name = name;
-        this.store = store;
+        store = CounterType.TYPE.open(opener, name, settings);
+        timeout = settings.timeout();
+        pacing = opener.pacing();
     }
 
     /// Opens the counter `name`, and creates it with the value 0 if there is none.
@@ -93,7 +103,20 @@ public final class RemoteAtomicLong implements AutoCloseable {
     /// Applies `function`, and returns the old value. The function runs again if another caller changes the value meanwhile.
     public long getAndUpdate(LongUnaryOperator function) {
         Objects.requireNonNull(function, "function");
-        return store.get().getAndUpdate(function);
+        RetryBudget budget = timeout.budget(pacing, "an update of counter '" + name + "'");
+        long seen = get();
+        for (int losses = 0;; losses++) {
+            long found = store.get().compareAndExchange(seen, function.applyAsLong(seen));
+            if (found == seen) {
+                return seen;
+            }
+            budget.lostRace();
+            seen = found;
+            if (losses > 0) {
+                RetryBudget.pauseForRival(pacing, losses);
+                seen = get();
+            }
+        }
     }
 
     /// As [#getAndUpdate], but it returns the new value.

@@ -458,11 +458,7 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, AutoClose
 
     @Override
     public int hashCode() {
-        int hash = 0;
-        for (Map.Entry<K, V> entry : entrySet) {
-            hash += entry.hashCode();
-        }
-        return hash;
+        return entrySet.hashCode();
     }
 
     @Override

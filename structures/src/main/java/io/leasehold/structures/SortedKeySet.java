@@ -5,12 +5,11 @@ import java.util.Iterator;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Objects;
-import java.util.Spliterator;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// The keys of a [RemoteSortedMap]. Its scans leave the values at the nodes.
-final class SortedKeySet<K> extends SortedViews.ViewSet<K> implements NavigableSet<K> {
+final class SortedKeySet<K> extends MapView.OfSet<K> implements NavigableSet<K> {
     private final RemoteSortedMap<K, ?> map;
 
     SortedKeySet(RemoteSortedMap<K, ?> map) {
@@ -42,11 +41,6 @@ final class SortedKeySet<K> extends SortedViews.ViewSet<K> implements NavigableS
     public boolean removeIf(Predicate<? super K> filter) {
         Objects.requireNonNull(filter, "filter");
         return StoredEntries.removeEach(this, key -> filter.test(key) && remove(key));
-    }
-
-    @Override
-    public Spliterator<K> spliterator() {
-        return SortedViews.spliteratorOf(this, Spliterator.DISTINCT);
     }
 
     @Override

@@ -1,14 +1,9 @@
 package io.leasehold.structures;
 
-import java.util.AbstractCollection;
 import java.util.AbstractMap;
-import java.util.AbstractSet;
-import java.util.Collection;
 import java.util.Iterator;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Spliterator;
-import java.util.Spliterators;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -17,47 +12,7 @@ final class SortedViews {
     private SortedViews() {
     }
 
-    /// It has no size, since other clients may change that while a stream runs.
-    static <T> Spliterator<T> spliteratorOf(Collection<T> view, int characteristics) {
-        return Spliterators.spliteratorUnknownSize(view.iterator(),
-                Spliterator.ORDERED | Spliterator.NONNULL | Spliterator.CONCURRENT | characteristics);
-    }
-
-    /// Its bulk removals say so if they fail after they have removed something.
-    abstract static class ViewSet<E> extends AbstractSet<E> {
-        private final Map<?, ?> owner;
-
-        ViewSet(Map<?, ?> owner) {
-            this.owner = owner;
-        }
-
-        @Override
-        public boolean removeAll(Collection<?> unwanted) {
-            return size() > unwanted.size() ? StoredEntries.removeEach(unwanted, this::remove) : removeIf(unwanted::contains);
-        }
-
-        @Override
-        public boolean retainAll(Collection<?> wanted) {
-            return removeIf(Predicate.not(wanted::contains));
-        }
-
-        @Override
-        public int size() {
-            return owner.size();
-        }
-
-        @Override
-        public boolean isEmpty() {
-            return owner.isEmpty();
-        }
-
-        @Override
-        public void clear() {
-            owner.clear();
-        }
-    }
-
-    static final class Entries<K, V> extends ViewSet<Map.Entry<K, V>> {
+    static final class Entries<K, V> extends MapView.OfSet<Map.Entry<K, V>> {
         private final RemoteSortedMap<K, V> map;
 
         Entries(RemoteSortedMap<K, V> map) {
@@ -68,11 +23,6 @@ final class SortedViews {
         @Override
         public Iterator<Map.Entry<K, V>> iterator() {
             return map.iterator((key, value) -> new WrittenThrough<>(map, key, value));
-        }
-
-        @Override
-        public Spliterator<Map.Entry<K, V>> spliterator() {
-            return spliteratorOf(this, Spliterator.DISTINCT);
         }
 
         @Override
@@ -92,21 +42,17 @@ final class SortedViews {
         }
     }
 
-    static final class Values<V> extends AbstractCollection<V> {
+    static final class Values<V> extends MapView<V> {
         private final RemoteSortedMap<?, V> map;
 
         Values(RemoteSortedMap<?, V> map) {
+            super(map);
             this.map = map;
         }
 
         @Override
         public Iterator<V> iterator() {
             return map.iterator((_, value) -> value);
-        }
-
-        @Override
-        public Spliterator<V> spliterator() {
-            return spliteratorOf(this, 0);
         }
 
         @Override
@@ -118,31 +64,6 @@ final class SortedViews {
         public boolean removeIf(Predicate<? super V> filter) {
             Objects.requireNonNull(filter, "filter");
             return map.removeEntries(entry -> filter.test(entry.getValue()));
-        }
-
-        @Override
-        public boolean removeAll(Collection<?> unwanted) {
-            return removeIf(unwanted::contains);
-        }
-
-        @Override
-        public boolean retainAll(Collection<?> wanted) {
-            return removeIf(Predicate.not(wanted::contains));
-        }
-
-        @Override
-        public int size() {
-            return map.size();
-        }
-
-        @Override
-        public boolean isEmpty() {
-            return map.isEmpty();
-        }
-
-        @Override
-        public void clear() {
-            map.clear();
         }
     }
 

@@ -2,21 +2,19 @@ package io.leasehold.structures;
 
 import com.google.common.collect.Iterators;
 import io.leasehold.structures.internal.value.Stored;
-import java.util.AbstractCollection;
 import java.util.Collection;
 import java.util.Iterator;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Spliterator;
-import java.util.Spliterators;
 import java.util.function.Predicate;
 
 /// The values of a map.
-final class ValuesView<K, V> extends AbstractCollection<V> {
+final class ValuesView<K, V> extends MapView<V> {
     private final RemoteHashMap<K, V> map;
     private final StoredEntries<K, V> entries;
 
     ValuesView(RemoteHashMap<K, V> map, StoredEntries<K, V> entries) {
+        super(map);
         this.map = map;
         this.entries = entries;
     }
@@ -24,21 +22,6 @@ final class ValuesView<K, V> extends AbstractCollection<V> {
     @Override
     public Iterator<V> iterator() {
         return Iterators.transform(entries.iterator(), Map.Entry::getValue);
-    }
-
-    @Override
-    public Spliterator<V> spliterator() {
-        return Spliterators.spliteratorUnknownSize(iterator(), Spliterator.CONCURRENT | Spliterator.NONNULL);
-    }
-
-    @Override
-    public int size() {
-        return map.size();
-    }
-
-    @Override
-    public boolean isEmpty() {
-        return map.isEmpty();
     }
 
     @Override
@@ -58,21 +41,12 @@ final class ValuesView<K, V> extends AbstractCollection<V> {
     }
 
     @Override
-    public boolean removeAll(Collection<?> unwanted) {
-        return removeValues(entries.values().in(unwanted));
-    }
-
-    @Override
-    public boolean retainAll(Collection<?> wanted) {
-        return removeValues(entries.values().in(wanted).negate());
+    boolean removeMembers(Collection<?> others, boolean isIn) {
+        Predicate<Stored<V>> isMember = entries.values().in(others);
+        return removeValues(isIn ? isMember : isMember.negate());
     }
 
     private boolean removeValues(Predicate<Stored<V>> filter) {
         return entries.removeIf(entry -> filter.test(entry.storedValue()));
-    }
-
-    @Override
-    public void clear() {
-        map.clear();
     }
 }

@@ -16,6 +16,7 @@ import java.lang.foreign.ValueLayout;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalInt;
 import java.util.function.Predicate;
 
 /// A simulated node with one map in it, for tests in which a client is stopped at a chosen step while others run.
@@ -133,7 +134,7 @@ final class MapWorld implements AutoCloseable {
     }
 
     MapRoot root() {
-        return MapRoot.open(client(), options, Codec.UTF_8.name(), Codec.UTF_8.name());
+        return MapRoot.open(client(), options, Codec.UTF_8.name(), Codec.UTF_8.name(), 0, OptionalInt.empty());
     }
 
     /// The slot words of all subtables that the directory leads to, which are not empty.

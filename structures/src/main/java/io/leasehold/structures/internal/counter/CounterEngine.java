@@ -10,7 +10,6 @@ import io.leasehold.structures.internal.retry.RetryBudget;
 import io.leasehold.structures.internal.retry.TimeLimit;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
-import java.util.function.LongUnaryOperator;
 import java.util.function.ToIntFunction;
 
 /// The operations of a counter on one memory. Thread-safe.
@@ -18,23 +17,13 @@ import java.util.function.ToIntFunction;
 /// ```
 /// root   format:64 | value:64 | zero up to 128 bytes        little-endian
 /// ```
-public final class CounterEngine implements Engine<CounterEngine> {
+public record CounterEngine(Memory memory, String description, TimeLimit timeout) implements Engine<CounterEngine> {
     /// "LHLONG", and the version in the lowest byte.
     public static final long FORMAT = 0x4C48_4C4F_4E47_0001L;
     public static final int ROOT_BYTES = 128;
 
     private static final int VALUE_OFFSET = Long.BYTES;
     private static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG.withOrder(ByteOrder.LITTLE_ENDIAN);
-
-    private final Memory memory;
-    private final String description;
-    private final TimeLimit timeout;
-
-    private CounterEngine(Memory memory, String description, TimeLimit timeout) {
-        this.memory = memory;
-        this.description = description;
-        this.timeout = timeout;
-    }
 
     /// Opens the counter in `memory`, and creates it with the value 0 if there is none.
     ///
@@ -68,24 +57,6 @@ public final class CounterEngine implements Engine<CounterEngine> {
     /// Returns the value that the CAS has found.
     public long compareAndExchange(long expected, long desired) {
         return change(access -> access.compareAndSwap(memory.root() + VALUE_OFFSET, expected, desired));
-    }
-
-    /// Replaces the value by what `function` makes of it, and returns the old one.
-    public long getAndUpdate(LongUnaryOperator function) {
-        RetryBudget budget = budget();
-        long seen = get();
-        for (int losses = 0;; losses++) {
-            long found = compareAndExchange(seen, function.applyAsLong(seen));
-            if (found == seen) {
-                return seen;
-            }
-            budget.retry("compare-and-swap", null);
-            seen = found;
-            if (losses > 0) {
-                RetryBudget.pauseForRival(memory, losses);
-                seen = get();
-            }
-        }
     }
 
     private long read(int offset) {

@@ -3,9 +3,6 @@ package io.leasehold.structures.internal.counter;
 import io.leasehold.structures.internal.bytes.ReplicatedBytes;
 import io.leasehold.structures.internal.handle.Calls;
 import io.leasehold.structures.internal.handle.Share;
-import io.leasehold.structures.internal.retry.RetryBudget;
-import java.util.function.LongUnaryOperator;
-import java.util.function.Supplier;
 
 /// Where a counter's value is: in the memory that the handle changes itself, or behind a replicated log. Thread-safe.
 public interface CounterStore extends Share.Store {
@@ -14,8 +11,6 @@ public interface CounterStore extends Share.Store {
     long getAndAdd(long delta);
 
     long compareAndExchange(long expected, long desired);
-
-    long getAndUpdate(LongUnaryOperator function);
 
     /// The counter in a node's memory.
     record Direct(Calls<CounterEngine> calls) implements CounterStore {
@@ -35,18 +30,13 @@ public interface CounterStore extends Share.Store {
         }
 
         @Override
-        public long getAndUpdate(LongUnaryOperator function) {
-            return calls.call(counter -> counter.getAndUpdate(function));
-        }
-
-        @Override
         public void close() {
             calls.close();
         }
     }
 
     /// The counter as one word of replicated memory.
-    record Replicated(ReplicatedBytes word, Supplier<RetryBudget> budgets) implements CounterStore {
+    record Replicated(ReplicatedBytes word) implements CounterStore {
         @Override
         public long get() {
             return word.readWord(0);
@@ -60,20 +50,6 @@ public interface CounterStore extends Share.Store {
         @Override
         public long compareAndExchange(long expected, long desired) {
             return word.compareAndSwap(0, expected, desired);
-        }
-
-        @Override
-        public long getAndUpdate(LongUnaryOperator function) {
-            RetryBudget budget = budgets.get();
-            long seen = get();
-            while (true) {
-                long found = compareAndExchange(seen, function.applyAsLong(seen));
-                if (found == seen) {
-                    return seen;
-                }
-                budget.lostRace();
-                seen = found;
-            }
         }
 
         @Override

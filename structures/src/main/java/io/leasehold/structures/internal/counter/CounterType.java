@@ -6,7 +6,6 @@ import io.leasehold.structures.internal.bytes.ReplicatedBytes;
 import io.leasehold.structures.internal.handle.Share;
 import io.leasehold.structures.internal.memory.leased.LeaseTerms;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
-import io.leasehold.structures.internal.retry.RetryBudget;
 import io.leasehold.structures.internal.type.Description;
 import io.leasehold.structures.internal.type.HandleSettings;
 import io.leasehold.structures.internal.type.HeapType;
@@ -22,8 +21,7 @@ public record CounterType(String name, Root root) implements HeapType {
 
     public Share<CounterStore> open(Opener opener, String counter, HandleSettings settings) {
         return opener.open(Description.of(this, counter).withCapacity(Long.BYTES), settings, List.of(),
-                (client, found) -> new CounterStore.Replicated(new ReplicatedBytes(client, found, settings),
-                        () -> new RetryBudget(client.begin("an update of counter '" + counter + "'"))),
+                (client, found) -> new CounterStore.Replicated(new ReplicatedBytes(client, found, settings)),
                 new Heaps.Use<CounterEngine, CounterStore>(Protection.STRUCTURE, _ -> newRootBytes(),
                         memory -> CounterEngine.open(memory, counter, settings.timeout()), CounterStore.Direct::new));
     }

@@ -34,11 +34,7 @@ public final class StructureEvents {
 
     /// A client has split a subtable.
     public static void split(@Nullable Split event, String map, int depth, int entries) {
-        if (event == null) {
-            return;
-        }
-        event.end();
-        if (event.shouldCommit()) {
+        if (event != null) {
             event.map = map;
             event.depth = depth;
             event.entries = entries;
@@ -48,11 +44,7 @@ public final class StructureEvents {
 
     /// A client has merged two subtables.
     public static void merged(@Nullable Merge event, String map, int depth) {
-        if (event == null) {
-            return;
-        }
-        event.end();
-        if (event.shouldCommit()) {
+        if (event != null) {
             event.map = map;
             event.depth = depth;
             event.commit();

@@ -39,6 +39,7 @@ public final class Share<S extends Share.Store> {
             return first;
         }
 
+        /// Closes the stores that dropped handles have left open.
         public void close() {
             open.values().stream().filter(one -> one.shares.getAndSet(0) > 0).forEach(one -> one.store.close());
         }

@@ -13,15 +13,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /// A queue whose handle changes the slots in remote memory itself, or has the node do the same by calls. Thread-safe.
-public final class DirectQueue<E> implements QueueStore<E> {
-    private final Calls<QueueEngine<E>> calls;
-    private final Duration timeout;
-
-    public DirectQueue(Calls<QueueEngine<E>> calls, Duration timeout) {
-        this.calls = calls;
-        this.timeout = timeout;
-    }
-
+public record DirectQueue<E>(Calls<QueueEngine<E>> calls, Duration timeout) implements QueueStore<E> {
     @Override
     public QueueShape shape() {
         return calls.handle().engine().shape();

@@ -125,13 +125,16 @@ public final class Peers {
     ///
     /// @return empty if it does not respond within about `timeout`
     public Optional<Answer.Status> describe(int node, Duration timeout) {
+        Optional<Answer.Status> status = ask(node, new Request(0, 0, new Request.Describe()), timeout)
+                .filter(Answer.Status.class::isInstance).map(Answer.Status.class::cast);
+        status.map(Answer.Status::layout).ifPresent(this::learn);
+        return status;
+    }
+
+    private Optional<Answer> ask(int node, Request request, Duration timeout) {
         try {
             links.to(node, timeout);
-            if (call(node, new Request(0, 0, new Request.Describe()).encode(), timeout).answer() instanceof Answer.Status status) {
-                learn(status.layout());
-                return Optional.of(status);
-            }
-            return Optional.empty();
+            return Optional.of(call(node, request.encode(), timeout).answer());
         } catch (LeaseException _) {
             return Optional.empty();
         }
@@ -141,13 +144,8 @@ public final class Peers {
     ///
     /// @return empty if it does not respond within about `timeout`
     public Optional<Answer.Support> support(int node, Duration timeout) {
-        try {
-            links.to(node, timeout);
-            Answer answer = call(node, new Request(cluster, 0, new Request.Types()).encode(), timeout).answer();
-            return Optional.of(answer instanceof Answer.Support support ? support : new Answer.Support(List.of(), List.of()));
-        } catch (LeaseException _) {
-            return Optional.empty();
-        }
+        return ask(node, new Request(cluster, 0, new Request.Types()), timeout)
+                .map(answer -> answer instanceof Answer.Support support ? support : new Answer.Support(List.of(), List.of()));
     }
 
     /// The members that respond, and lack the type with this signature.

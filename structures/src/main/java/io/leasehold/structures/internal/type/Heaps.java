@@ -58,7 +58,7 @@ public record Heaps(Opener opener) {
                 throw e;
             }
         };
-        return onHeap(wanted, timeout, use, heap -> opener.shares.of(List.of(heap, wanted, settings, options), wanted.name(), () -> {
+        return onHeap(wanted, timeout, use, heap -> opener.shares().of(List.of(heap, wanted, settings, options), wanted.name(), () -> {
             Handle<E> first = attach.apply(heap);
             return use.store.apply(!settings.recreates() ? first : new Recreating<>(first, () -> onHeap(wanted, timeout, use, attach),
                     lost -> discard(wanted.name(), timeout, lost.heapName())));

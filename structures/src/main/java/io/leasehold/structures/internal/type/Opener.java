@@ -20,29 +20,15 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// The way from a client to the structures behind its names. A replicated structure comes before an unreplicated one. Thread-safe.
-public final class Opener implements AutoCloseable {
-    final Share.Table shares = new Share.Table();
-    private final Supplier<Session> session;
-    private final Pacing pacing;
-    private final List<StructureType> types;
-
-    /// @param session always returns the same one, which it may have to connect first
-    public Opener(Supplier<Session> session, Pacing pacing, List<StructureType> types) {
-        this.session = session;
-        this.pacing = pacing;
-        this.types = types;
+///
+/// @param connection always returns the same session, which it may have to connect first
+public record Opener(Supplier<Session> connection, Pacing pacing, List<StructureType> types, Share.Table shares) {
+    public Opener(Supplier<Session> connection, Pacing pacing, List<StructureType> types) {
+        this(connection, pacing, types, new Share.Table());
     }
 
     public Session session() {
-        return session.get();
-    }
-
-    public Pacing pacing() {
-        return pacing;
-    }
-
-    public List<StructureType> types() {
-        return types;
+        return connection.get();
     }
 
     public Heaps heaps() {
@@ -116,11 +102,5 @@ public final class Opener implements AutoCloseable {
             step.accept(now);
             return now;
         });
-    }
-
-    /// Closes the stores that dropped handles have left open.
-    @Override
-    public void close() {
-        shares.close();
     }
 }

@@ -84,13 +84,9 @@ public record MapRoot(long address, int seed, SubtableShape shape, int rootDepth
 
     /// Opens the map in `memory`, making it first if there is none.
     ///
-    /// @throws IllegalArgumentException if it has other codecs, or is no map
-    public static MapRoot open(Memory memory, MapOptions options, String keyCodec, String valueCodec) {
-        return open(memory, options, keyCodec, valueCodec, 0, OptionalInt.empty());
-    }
-
-    /// As [#open(Memory, MapOptions, String, String)]; a new map gets subtables for `expectedSize` entries.
+    /// @param expectedSize the entries that a new map gets subtables for
     /// @param seed of a new map's hash, unless it is to be random
+    /// @throws IllegalArgumentException if it has other codecs, or is no map
     public static MapRoot open(Memory memory, MapOptions options, String keyCodec, String valueCodec, long expectedSize,
             OptionalInt seed) {
         checkName(keyCodec);
