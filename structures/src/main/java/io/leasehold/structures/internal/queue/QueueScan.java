@@ -1,7 +1,6 @@
 package io.leasehold.structures.internal.queue;
 
 import io.leasehold.lease.HeapKind;
-import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.OutOfBoundsException;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.structures.internal.memory.Access;
@@ -262,39 +261,17 @@ public final class QueueScan<E> {
     /// @return whether it was held as `place` says, or this very change had been tried before and was made
     /// @throws OutcomeUnknownException if that cannot be known
     public boolean change(ElementPlace place, long to) {
-        RetryBudget budget = budget("changing a slot");
-        OutcomeUnknownException lost = null;
-        try (Access access = memory.access()) {
-            while (true) {
-                try {
-                    if (!segments.holds(access, place.segment())) {
-                        break;
-                    }
-                    int swap = access.compareAndSwap(layout.hold(place.segment(), place.position()), place.hold(), to);
-                    if (QueueSlot.state(to) == QueueSlot.RELEASED) {
-                        access.fetchAndAdd(segments.root(QueueShape.RELEASED_AT), 1);
-                    }
-                    access.execute();
-                    boolean isMade = access.previous(swap) == place.hold() || access.previous(swap) == to;
-                    if (isMade && QueueSlot.state(to) == QueueSlot.TAKEN) {
-                        segments.retireTaken(place);
-                    }
-                    return isMade;
-                } catch (OutcomeUnknownException e) {
-                    lost = e;
-                    budget.restart(e);
-                    access.restart();
-                } catch (StaleAccess e) {
-                    budget.restart(e);
-                    access.restart();
-                }
+        return segments.changeSlot(place, budget("changing a slot"), access -> {
+            int swap = access.compareAndSwap(layout.hold(place.segment(), place.position()), place.hold(), to);
+            if (QueueSlot.state(to) == QueueSlot.RELEASED) {
+                access.fetchAndAdd(segments.root(QueueShape.RELEASED_AT), 1);
             }
-        } catch (LeaseException | IllegalStateException e) {
-            throw RetryBudget.unlessInDoubt(e, lost);
-        }
-        if (lost != null) {
-            throw lost;
-        }
-        return false;
+            access.execute();
+            boolean isMade = access.previous(swap) == place.hold() || access.previous(swap) == to;
+            if (isMade && QueueSlot.state(to) == QueueSlot.TAKEN) {
+                segments.retireTaken(place);
+            }
+            return isMade;
+        });
     }
 }

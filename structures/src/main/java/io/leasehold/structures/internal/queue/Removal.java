@@ -1,6 +1,5 @@
 package io.leasehold.structures.internal.queue;
 
-import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.structures.internal.memory.Access;
 import io.leasehold.structures.internal.memory.StaleAccess;
@@ -48,31 +47,13 @@ final class Removal {
     /// @return whether this call removed the element
     /// @throws OutcomeUnknownException if that cannot be known
     boolean remove() {
-        OutcomeUnknownException lost = null;
-        try (Access access = segments.memory.access()) {
-            while (true) {
-                try {
-                    if (!segments.holds(access, place.segment())) {
-                        break;
-                    }
-                    take(access);
-                    if (hold == taken) {
-                        segments.retireTaken(place);
-                    }
-                    return hold == taken;
-                } catch (StaleAccess | OutcomeUnknownException e) {
-                    lost = e instanceof OutcomeUnknownException unknown ? unknown : lost;
-                    budget.restart(e);
-                    access.restart();
-                }
+        return segments.changeSlot(place, budget, access -> {
+            take(access);
+            if (hold == taken) {
+                segments.retireTaken(place);
             }
-        } catch (LeaseException | IllegalStateException e) {
-            throw RetryBudget.unlessInDoubt(e, lost);
-        }
-        if (lost != null) {
-            throw lost;
-        }
-        return false;
+            return hold == taken;
+        });
     }
 
     /// Takes the element, unless somebody else does.

@@ -1,6 +1,7 @@
 package io.leasehold.structures.internal.queue;
 
 import io.leasehold.lease.HeapKind;
+import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.structures.internal.events.StructureEvents;
 import io.leasehold.structures.internal.memory.Access;
@@ -18,6 +19,7 @@ import java.lang.System.Logger.Level;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongConsumer;
+import java.util.function.Predicate;
 
 /// The list of a queue's segments: finding its ends, moving them on, and recycling what lies before `first`. Thread-safe.
 ///
@@ -166,6 +168,33 @@ public final class Segments {
     /// trip.
     boolean holds(Access access, long segment) {
         return SegmentLayout.distance(read(access, root(QueueShape.FIRST_AT)), segment) >= 0;
+    }
+
+    /// Repeats an attempt to change the slot at `place` until it has a result; false if the segment has been recycled.
+    ///
+    /// @throws OutcomeUnknownException if a response was lost, and no later attempt had a result
+    boolean changeSlot(ElementPlace place, RetryBudget budget, Predicate<Access> attempt) {
+        OutcomeUnknownException lost = null;
+        try (Access access = memory.access()) {
+            while (true) {
+                try {
+                    if (!holds(access, place.segment())) {
+                        break;
+                    }
+                    return attempt.test(access);
+                } catch (StaleAccess | OutcomeUnknownException e) {
+                    lost = e instanceof OutcomeUnknownException unknown ? unknown : lost;
+                    budget.restart(e);
+                    access.restart();
+                }
+            }
+        } catch (LeaseException | IllegalStateException e) {
+            throw RetryBudget.unlessInDoubt(e, lost);
+        }
+        if (lost != null) {
+            throw lost;
+        }
+        return false;
     }
 
     /// Gives back the block of a run in `segment`.
