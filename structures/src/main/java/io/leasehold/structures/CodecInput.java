@@ -1,17 +1,14 @@
 package io.leasehold.structures;
 
+import io.leasehold.structures.internal.memory.LittleEndian;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
-import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 
 /// Where the reader of [Codec#of] takes the parts of a value from, in the order in which they were put. For one thread.
 ///
 /// Each method throws [IndexOutOfBoundsException] when the bytes are used up.
 public final class CodecInput {
-    private static final ValueLayout.OfInt INT = ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
-    private static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
-
     private final MemorySegment from;
     private long position;
     /// How many records are being read.
@@ -33,14 +30,14 @@ public final class CodecInput {
 
     /// Takes 4 bytes.
     public int getInt() {
-        int value = from.get(INT, position);
+        int value = from.get(LittleEndian.INT, position);
         position += Integer.BYTES;
         return value;
     }
 
     /// Takes 8 bytes.
     public long getLong() {
-        long value = from.get(LONG, position);
+        long value = from.get(LittleEndian.LONG, position);
         position += Long.BYTES;
         return value;
     }

@@ -1,16 +1,12 @@
 package io.leasehold.structures;
 
+import io.leasehold.structures.internal.memory.LittleEndian;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
-import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /// Where the writer of [Codec#of] puts the parts of a value; numbers are little-endian. For one thread.
 public final class CodecOutput {
-    private static final ValueLayout.OfInt INT = ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
-    private static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
-
     private byte[] bytes = new byte[64];
     private MemorySegment segment = MemorySegment.ofArray(bytes);
     private int size;
@@ -35,7 +31,7 @@ public final class CodecOutput {
     /// Puts 4 bytes.
     public CodecOutput putInt(int value) {
         reserve(Integer.BYTES);
-        segment.set(INT, size, value);
+        segment.set(LittleEndian.INT, size, value);
         size += Integer.BYTES;
         return this;
     }
@@ -43,7 +39,7 @@ public final class CodecOutput {
     /// Puts 8 bytes.
     public CodecOutput putLong(long value) {
         reserve(Long.BYTES);
-        segment.set(LONG, size, value);
+        segment.set(LittleEndian.LONG, size, value);
         size += Long.BYTES;
         return this;
     }

@@ -4,6 +4,7 @@ import com.google.common.base.Preconditions;
 import com.google.common.base.Utf8;
 import com.google.common.collect.Lists;
 import com.google.common.hash.Hashing;
+import io.leasehold.structures.internal.value.CodecName;
 import java.lang.foreign.MemorySegment;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -24,7 +25,6 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param shape names the type and all that decides its encoding
 record Form(String shape, BiConsumer<@Nullable Object, CodecOutput> writer, Function<CodecInput, @Nullable Object> reader) {
-    private static final int NAME_BYTES_MAX = 60;
     private static final int DIGEST_DIGITS = 16;
     private static final List<Codec<?>> FIXED_LENGTH = List.of(Codec.INT, Codec.LONG, Codec.UUID_16);
 
@@ -142,13 +142,13 @@ record Form(String shape, BiConsumer<@Nullable Object, CodecOutput> writer, Func
 
     /// A codec whose name is the shape, or a digest of it if that is too long.
     <T> Codec<T> toCodec() {
-        return toCodec(shape.getBytes(StandardCharsets.UTF_8).length <= NAME_BYTES_MAX ? shape : digestName(shape));
+        return toCodec(shape.getBytes(StandardCharsets.UTF_8).length <= CodecName.BYTES_MAX ? shape : digestName(shape));
     }
 
     /// The start of `label`, and a digest of the shape.
     String digestName(String label) {
         String start = label;
-        while (start.getBytes(StandardCharsets.UTF_8).length > NAME_BYTES_MAX - DIGEST_DIGITS - 1) {
+        while (start.getBytes(StandardCharsets.UTF_8).length > CodecName.BYTES_MAX - DIGEST_DIGITS - 1) {
             start = start.substring(0, start.offsetByCodePoints(start.length(), -1));
         }
         return start + "#" + Hashing.sha256().hashString(shape, StandardCharsets.UTF_8).toString().substring(0, DIGEST_DIGITS);

@@ -1,8 +1,9 @@
 package io.leasehold.structures;
 
+import io.leasehold.structures.internal.memory.LittleEndian;
+import io.leasehold.structures.internal.value.CodecName;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
-import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.UUID;
 import java.util.function.BiConsumer;
@@ -10,10 +11,6 @@ import java.util.function.Function;
 
 /// The codecs that [Codec] offers.
 final class StandardCodecs {
-    private static final ValueLayout.OfInt INT_LE = ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
-    private static final ValueLayout.OfLong LONG_LE = ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
-    private static final int NAME_BYTES_MAX = 60;
-
     private StandardCodecs() {
     }
 
@@ -90,12 +87,12 @@ final class StandardCodecs {
 
         @Override
         public void encode(Integer value, MemorySegment into) {
-            into.set(INT_LE, 0, value);
+            into.set(LittleEndian.INT, 0, value);
         }
 
         @Override
         public Integer decode(MemorySegment from) {
-            return from.get(INT_LE, 0);
+            return from.get(LittleEndian.INT, 0);
         }
     }
 
@@ -112,12 +109,12 @@ final class StandardCodecs {
 
         @Override
         public void encode(Long value, MemorySegment into) {
-            into.set(LONG_LE, 0, value);
+            into.set(LittleEndian.LONG, 0, value);
         }
 
         @Override
         public Long decode(MemorySegment from) {
-            return from.get(LONG_LE, 0);
+            return from.get(LittleEndian.LONG, 0);
         }
     }
 
@@ -134,13 +131,13 @@ final class StandardCodecs {
 
         @Override
         public void encode(UUID value, MemorySegment into) {
-            into.set(LONG_LE, 0, value.getMostSignificantBits());
-            into.set(LONG_LE, Long.BYTES, value.getLeastSignificantBits());
+            into.set(LittleEndian.LONG, 0, value.getMostSignificantBits());
+            into.set(LittleEndian.LONG, Long.BYTES, value.getLeastSignificantBits());
         }
 
         @Override
         public UUID decode(MemorySegment from) {
-            return new UUID(from.get(LONG_LE, 0), from.get(LONG_LE, Long.BYTES));
+            return new UUID(from.get(LittleEndian.LONG, 0), from.get(LittleEndian.LONG, Long.BYTES));
         }
     }
 
@@ -148,11 +145,7 @@ final class StandardCodecs {
     record Composed<T>(String name, BiConsumer<? super T, ? super CodecOutput> writer,
             Function<? super CodecInput, ? extends T> reader) implements Codec<T> {
         Composed {
-            int bytes = name.getBytes(StandardCharsets.UTF_8).length;
-            if (bytes < 1 || bytes > NAME_BYTES_MAX) {
-                throw new IllegalArgumentException(
-                        "codec name '" + name + "' has " + bytes + " bytes of UTF-8, not 1 to " + NAME_BYTES_MAX);
-            }
+            CodecName.check(name);
         }
 
         @Override

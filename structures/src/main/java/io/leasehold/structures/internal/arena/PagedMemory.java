@@ -1,10 +1,9 @@
 package io.leasehold.structures.internal.arena;
 
 import io.leasehold.lease.LeaseException;
+import io.leasehold.structures.internal.memory.LittleEndian;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
-import java.nio.ByteOrder;
 import java.util.BitSet;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
@@ -13,7 +12,6 @@ import java.util.function.LongSupplier;
 ///
 /// The holder of the lock never touches a page that is absent or protected, because the thread that serves faults needs the lock too.
 public final class PagedMemory implements AutoCloseable {
-    private static final ValueLayout.OfLong WORD = ValueLayout.JAVA_LONG.withOrder(ByteOrder.LITTLE_ENDIAN);
     private static final int COPY_BYTES = 16 * Pages.BYTES;
 
     /// What became of a page fault.
@@ -144,7 +142,7 @@ public final class PagedMemory implements AutoCloseable {
         try {
             allocator.requireAllocated(address, bytes);
             cache.read(address, buffer, bytes);
-            return buffer.get(WORD, 0);
+            return buffer.get(LittleEndian.WORD, 0);
         } finally {
             lock.unlock();
         }
@@ -154,7 +152,7 @@ public final class PagedMemory implements AutoCloseable {
         enter();
         try {
             allocator.requireAllocated(address, bytes);
-            buffer.set(WORD, 0, value);
+            buffer.set(LittleEndian.WORD, 0, value);
             cache.write(address, buffer, bytes);
         } finally {
             lock.unlock();

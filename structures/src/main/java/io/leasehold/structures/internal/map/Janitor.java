@@ -15,13 +15,12 @@ import io.leasehold.structures.internal.map.state.MapContext;
 import io.leasehold.structures.internal.map.state.SizeCounters;
 import io.leasehold.structures.internal.memory.Access;
 import io.leasehold.structures.internal.memory.Exclusive;
+import io.leasehold.structures.internal.memory.LittleEndian;
 import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.memory.StaleAccess;
 import io.leasehold.structures.internal.retry.Durations;
 import io.leasehold.structures.internal.retry.RetryBudget;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
-import java.nio.ByteOrder;
 import java.time.Duration;
 import java.util.function.LongSupplier;
 
@@ -41,7 +40,6 @@ public final class Janitor {
     private static final int BACKLOG_PART = 10;
     /// A sweep waits for the round, however long the pause is.
     private static final long ROUND_NANOS_MAX = 1_000_000_000;
-    private static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG.withOrder(ByteOrder.LITTLE_ENDIAN);
 
     private final MapContext<?, ?> context;
     private final Memory memory;
@@ -93,10 +91,7 @@ public final class Janitor {
 
     private long word(long address) {
         try (Access access = memory.access()) {
-            access.next();
-            int position = access.read(HeapKind.INDEX, address, Long.BYTES);
-            access.execute();
-            return access.data(position).get(LONG, 0);
+            return access.readWordNow(address);
         }
     }
 
@@ -228,7 +223,7 @@ public final class Janitor {
         for (int i = 0; i < count; i++) {
             MemorySegment header = access.data(steps[i]);
             long word = subtable.words()[positions[i]];
-            boolean isSame = !confirms || access.data(words + i).get(LONG, 0) == word;
+            boolean isSame = !confirms || access.data(words + i).get(LittleEndian.WORD, 0) == word;
             if (isSame && KeyValueBlock.isHeader(header) && HashBits.fingerprint(KeyValueBlock.hash(header)) == SlotWord.fingerprint(word)
                     && context.expiry().isPast(KeyValueBlock.expiry(header))) {
                 blockBytes[kept] = KeyValueBlock.bytes(KeyValueBlock.keyBytes(header), KeyValueBlock.valueBytes(header));

@@ -13,9 +13,8 @@ import io.leasehold.structures.internal.map.state.LocationCache;
 import io.leasehold.structures.internal.map.state.MapContext;
 import io.leasehold.structures.internal.map.state.NearEntries;
 import io.leasehold.structures.internal.memory.Access;
+import io.leasehold.structures.internal.memory.LittleEndian;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
-import java.nio.ByteOrder;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -46,7 +45,6 @@ final class MapOperation<K, V> {
     /// How often a block may be found damaged; memory that is really damaged stays so.
     private static final int DAMAGES_MAX = 64;
     private static final int NONE = -1;
-    private static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG.withOrder(ByteOrder.LITTLE_ENDIAN);
 
     private final MapContext<K, V> context;
     private final OwnBlock<K, V> block;
@@ -468,7 +466,7 @@ final class MapOperation<K, V> {
 
     private MapStep takeNear(Access access) {
         NearEntries.Entry entry = near.found();
-        if (access.data(position).get(LONG, 0) != entry.word()) {
+        if (access.data(position).get(LittleEndian.WORD, 0) != entry.word()) {
             near.forget();
             return lookAgain();
         }
@@ -478,7 +476,7 @@ final class MapOperation<K, V> {
     private MapStep takeCached(Access access) {
         MemorySegment found = access.data(position);
         view.of(found);
-        long word = access.data(position + 1).get(LONG, 0);
+        long word = access.data(position + 1).get(LittleEndian.WORD, 0);
         boolean isSame = word == location.word() && KeyValueBlock.holdsKey(found)
                 && view.isKeyIntact() && block.hasKeyOf(found);
         if (!isSame || intent().readsValue() && !view.isValueIntact()) {

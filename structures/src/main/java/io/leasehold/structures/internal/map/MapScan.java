@@ -8,14 +8,13 @@ import io.leasehold.structures.internal.map.layout.SlotWord;
 import io.leasehold.structures.internal.map.layout.SubtableShape;
 import io.leasehold.structures.internal.map.state.MapContext;
 import io.leasehold.structures.internal.memory.Access;
+import io.leasehold.structures.internal.memory.LittleEndian;
 import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.memory.StaleAccess;
 import io.leasehold.structures.internal.retry.RetryBudget;
 import io.leasehold.structures.internal.value.Stored;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -38,7 +37,6 @@ public final class MapScan<K, V> {
     static final int GROUP = 64;
     private static final int FINGERPRINTS = 256;
     private static final int GROUP_BYTES_MAX = 1 << 20;
-    private static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG.withOrder(ByteOrder.LITTLE_ENDIAN);
 
     /// An entry as it was met.
     ///
@@ -189,12 +187,12 @@ public final class MapScan<K, V> {
     /// Whether the slots still hold the words that led to the blocks.
     private boolean isConfirmed(MemorySegment now, int first, int end) {
         for (int i = 0; i < words.length; i += SubtableShape.BUCKET_WORDS) {
-            if (now.getAtIndex(LONG, i) != words[i]) {
+            if (now.getAtIndex(LittleEndian.WORD, i) != words[i]) {
                 return false;
             }
         }
         for (int i = first; i < end; i++) {
-            if (SlotWord.thaw(now.getAtIndex(LONG, order[i])) != SlotWord.thaw(words[order[i]])) {
+            if (SlotWord.thaw(now.getAtIndex(LittleEndian.WORD, order[i])) != SlotWord.thaw(words[order[i]])) {
                 return false;
             }
         }

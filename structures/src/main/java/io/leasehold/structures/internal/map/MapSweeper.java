@@ -12,6 +12,7 @@ import io.leasehold.structures.internal.map.resize.Resizer;
 import io.leasehold.structures.internal.map.state.Directory;
 import io.leasehold.structures.internal.map.state.MapContext;
 import io.leasehold.structures.internal.memory.Access;
+import io.leasehold.structures.internal.memory.LittleEndian;
 import io.leasehold.structures.internal.memory.LiveBlocks;
 import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.memory.StaleAccess;
@@ -19,7 +20,6 @@ import io.leasehold.structures.internal.memory.Sweeper;
 import io.leasehold.structures.internal.retry.RetryBudget;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
-import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -38,7 +38,6 @@ final class MapSweeper implements Sweeper {
     /// so a longer group would lose its first leases on each attempt.
     private static final int GROUP_BYTES_MAX = 32 << 10;
     private static final int DIRECTORY_RANGE = 1 << 14;
-    private static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG.withOrder(ByteOrder.LITTLE_ENDIAN);
 
     private final MapContext<?, ?> context;
     private final Memory memory;
@@ -97,10 +96,8 @@ final class MapSweeper implements Sweeper {
         live.add(table.address(), context.root().directoryBytes(table.address()));
         for (int from = 0; from < 1 << table.depth(); from += DIRECTORY_RANGE) {
             int count = Math.min(DIRECTORY_RANGE, (1 << table.depth()) - from);
-            access.next();
-            int position = access.read(HeapKind.INDEX, MapRoot.entryAddress(table.address(), from), count * Long.BYTES);
-            access.execute();
-            for (long entry : access.data(position).toArray(LONG)) {
+            MemorySegment entries = access.readNow(MapRoot.entryAddress(table.address(), from), count * Long.BYTES);
+            for (long entry : entries.toArray(LittleEndian.WORD)) {
                 live.add(MapRoot.entrySubtable(entry), context.shape().bytes());
             }
         }

@@ -11,10 +11,9 @@ import io.leasehold.structures.internal.map.layout.SlotWord;
 import io.leasehold.structures.internal.map.state.LocationCache;
 import io.leasehold.structures.internal.map.state.MapContext;
 import io.leasehold.structures.internal.memory.Access;
+import io.leasehold.structures.internal.memory.LittleEndian;
 import io.leasehold.structures.internal.memory.StaleAccess;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
-import java.nio.ByteOrder;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -31,7 +30,6 @@ final class RememberedGets<K, V> {
     private static final int KEY_BYTES_MAX = 64;
     /// Longer blocks are left: groups of them would be more than a doorbell should carry.
     private static final int BLOCK_BYTES_MAX = 1 << 14;
-    private static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG.withOrder(ByteOrder.LITTLE_ENDIAN);
 
     private final MapContext<K, V> context;
     private final KeyPlace place;
@@ -259,7 +257,7 @@ final class RememberedGets<K, V> {
         MemorySegment block = access.data(get.step);
         BlockView view = get.view;
         view.of(block);
-        boolean isSame = access.data(get.step + 1).get(LONG, 0) == location.word();
+        boolean isSame = access.data(get.step + 1).get(LittleEndian.WORD, 0) == location.word();
         if (!isSame || !view.isKeyIntact() || !hasKey(get, block) || !view.isValueIntact()) {
             context.locations().remove(get.tag);
             return false;

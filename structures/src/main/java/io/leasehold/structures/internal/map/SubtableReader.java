@@ -1,6 +1,5 @@
 package io.leasehold.structures.internal.map;
 
-import io.leasehold.lease.HeapKind;
 import io.leasehold.structures.internal.map.layout.HashBits;
 import io.leasehold.structures.internal.map.layout.HeaderWord;
 import io.leasehold.structures.internal.map.layout.SlotWord;
@@ -8,15 +7,12 @@ import io.leasehold.structures.internal.map.layout.SubtableShape;
 import io.leasehold.structures.internal.map.state.Directory;
 import io.leasehold.structures.internal.map.state.MapContext;
 import io.leasehold.structures.internal.memory.Access;
+import io.leasehold.structures.internal.memory.LittleEndian;
 import io.leasehold.structures.internal.retry.RetryBudget;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
-import java.nio.ByteOrder;
 
 /// Reads the subtable that has the keys of a suffix, wherever splits and merges have put them. For one thread.
 final class SubtableReader {
-    private static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG.withOrder(ByteOrder.LITTLE_ENDIAN);
-
     private final MapContext<?, ?> context;
     private final long[] words;
     private long address;
@@ -30,10 +26,7 @@ final class SubtableReader {
     void read(Access access, long suffix, RetryBudget budget) {
         Directory.Entry place = context.directory().read(access, suffix);
         while (true) {
-            access.next();
-            int position = access.read(HeapKind.INDEX, place.subtable(), context.shape().bytes());
-            access.execute();
-            MemorySegment.copy(access.data(position), LONG, 0, words, 0, words.length);
+            MemorySegment.copy(access.readNow(place.subtable(), context.shape().bytes()), LittleEndian.WORD, 0, words, 0, words.length);
             long moved = SubtableShape.movedHeader(words);
             if (moved != 0) {
                 budget.retry("follow a moved subtable", null);

@@ -81,6 +81,26 @@ public interface Access extends AutoCloseable {
     /// @throws io.leasehold.lease.LeaseException if the node or the connection failed
     void execute();
 
+    /// Reads from the root or an INDEX block with a doorbell of its own, after [#next()], and returns the [#data].
+    default MemorySegment readNow(long address, int lengthBytes) {
+        next();
+        int position = read(HeapKind.INDEX, address, lengthBytes);
+        execute();
+        return data(position);
+    }
+
+    /// As [#readNow], for one word.
+    default long readWordNow(long address) {
+        return readNow(address, Long.BYTES).get(LittleEndian.WORD, 0);
+    }
+
+    /// Writes to an INDEX block with a doorbell of its own, after [#next()].
+    default void writeNow(long address, MemorySegment from) {
+        next();
+        write(HeapKind.INDEX, address, from);
+        execute();
+    }
+
     /// Whether the step at `position` was carried out; meaningful after `execute()` threw.
     boolean executed(int position);
 

@@ -3,9 +3,8 @@ package io.leasehold.structures.internal.map.layout;
 import io.leasehold.lease.HeapKind;
 import io.leasehold.lease.internal.resident.ResidentMemory;
 import io.leasehold.structures.internal.memory.Access;
+import io.leasehold.structures.internal.memory.LittleEndian;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
-import java.nio.ByteOrder;
 
 /// The two combined buckets in which one key may live, as they were read. Words are numbered 0 to 31, through the first combined
 /// bucket and then the second. For one thread; reused from key to key.
@@ -25,8 +24,6 @@ public final class BucketPair {
         /// These are not buckets for this key: the way here was out of date.
         ELSEWHERE
     }
-
-    private static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG.withOrder(ByteOrder.LITTLE_ENDIAN);
 
     private final SubtableShape shape;
     private final long[] words = new long[WORDS];
@@ -88,7 +85,7 @@ public final class BucketPair {
     public boolean isUnchanged(Access access, int position) {
         for (int i = 0; i < WORDS; i++) {
             MemorySegment data = access.data(position + i / SubtableShape.COMBINED_WORDS);
-            if (data.getAtIndex(LONG, i % SubtableShape.COMBINED_WORDS) != words[i]) {
+            if (data.getAtIndex(LittleEndian.WORD, i % SubtableShape.COMBINED_WORDS) != words[i]) {
                 return false;
             }
         }
@@ -108,7 +105,7 @@ public final class BucketPair {
     }
 
     private void copy(MemorySegment from, int start) {
-        MemorySegment.copy(from, LONG, 0, words, start, SubtableShape.COMBINED_WORDS);
+        MemorySegment.copy(from, LittleEndian.WORD, 0, words, start, SubtableShape.COMBINED_WORDS);
     }
 
     public long word(int index) {
@@ -208,11 +205,6 @@ public final class BucketPair {
 
     /// Whether a slot is frozen.
     public boolean isFreezing() {
-        for (int i = 0; i < WORDS; i++) {
-            if (!SubtableShape.isHeader(i) && SlotWord.isFrozen(words[i])) {
-                return true;
-            }
-        }
-        return false;
+        return SubtableShape.hasFrozenSlot(words);
     }
 }

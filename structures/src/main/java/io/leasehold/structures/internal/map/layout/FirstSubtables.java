@@ -4,11 +4,10 @@ import com.google.common.math.LongMath;
 import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.HeapKind;
 import io.leasehold.structures.internal.memory.Access;
+import io.leasehold.structures.internal.memory.LittleEndian;
 import io.leasehold.structures.internal.memory.Memory;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
 import java.math.RoundingMode;
-import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -18,7 +17,6 @@ final class FirstSubtables {
     private static final double LOAD = 0.75;
     /// One WRITE, and hence one lease, covers subtables of up to so many bytes.
     private static final int WRITE_BYTES = 128 << 10;
-    private static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
 
     private FirstSubtables() {
     }
@@ -41,14 +39,12 @@ final class FirstSubtables {
                 long block = memory.allocate(HeapKind.INDEX, bytes);
                 blocks.add(block);
                 for (int i = 0; i < together; i++) {
-                    directory.setAtIndex(LONG, (long) first + i, MapRoot.entry(depth, block + (long) i * shape.bytes()));
+                    directory.setAtIndex(LittleEndian.LONG, (long) first + i, MapRoot.entry(depth, block + (long) i * shape.bytes()));
                     for (int word = 0; word < shape.words(); word += SubtableShape.BUCKET_WORDS) {
-                        image.setAtIndex(LONG, (long) i * shape.words() + word, HeaderWord.live(depth, (long) first + i));
+                        image.setAtIndex(LittleEndian.LONG, (long) i * shape.words() + word, HeaderWord.live(depth, (long) first + i));
                     }
                 }
-                access.next();
-                access.write(HeapKind.INDEX, block, image);
-                access.execute();
+                access.writeNow(block, image);
             }
             return directory;
         } catch (CapacityException e) {

@@ -1,10 +1,10 @@
 package io.leasehold.structures.internal.map.layout;
 
+import io.leasehold.structures.internal.memory.LittleEndian;
 import io.leasehold.structures.internal.replicated.protocol.Row;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.util.zip.CRC32C;
 
 /// The block of an entry: written once, before a slot refers to it, and never changed while one does.
@@ -45,10 +45,6 @@ public final class KeyValueBlock {
     static final int VALUE_CHECK_OFFSET = 32;
     static final int KEY_CHECK_OFFSET = 36;
 
-    private static final ValueLayout.OfShort SHORT = ValueLayout.JAVA_SHORT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
-    private static final ValueLayout.OfInt INT = ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
-    private static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
-
     private KeyValueBlock() {
     }
 
@@ -70,38 +66,38 @@ public final class KeyValueBlock {
             int valueBytes, long hash, long expiry) {
         block.asSlice(0, HEADER_BYTES).fill((byte) 0);
         block.set(ValueLayout.JAVA_BYTE, 0, (byte) FORMAT);
-        block.set(SHORT, KEY_CODEC_OFFSET, keyCodec);
-        block.set(SHORT, VALUE_CODEC_OFFSET, valueCodec);
-        block.set(INT, KEY_LENGTH_OFFSET, keyBytes);
-        block.set(INT, VALUE_LENGTH_OFFSET, valueBytes);
-        block.set(LONG, HASH_OFFSET, hash);
-        block.set(LONG, EXPIRY_OFFSET, expiry);
-        block.set(INT, VALUE_CHECK_OFFSET, valueCheck(bytes.clear(), keyBytes, valueBytes, check));
-        block.set(INT, KEY_CHECK_OFFSET, keyCheck(bytes.clear(), keyBytes, check));
+        block.set(LittleEndian.SHORT, KEY_CODEC_OFFSET, keyCodec);
+        block.set(LittleEndian.SHORT, VALUE_CODEC_OFFSET, valueCodec);
+        block.set(LittleEndian.INT, KEY_LENGTH_OFFSET, keyBytes);
+        block.set(LittleEndian.INT, VALUE_LENGTH_OFFSET, valueBytes);
+        block.set(LittleEndian.LONG, HASH_OFFSET, hash);
+        block.set(LittleEndian.LONG, EXPIRY_OFFSET, expiry);
+        block.set(LittleEndian.INT, VALUE_CHECK_OFFSET, valueCheck(bytes.clear(), keyBytes, valueBytes, check));
+        block.set(LittleEndian.INT, KEY_CHECK_OFFSET, keyCheck(bytes.clear(), keyBytes, check));
     }
 
     public static long hash(MemorySegment block) {
-        return block.get(LONG, HASH_OFFSET);
+        return block.get(LittleEndian.LONG, HASH_OFFSET);
     }
 
     public static int keyBytes(MemorySegment block) {
-        return block.get(INT, KEY_LENGTH_OFFSET);
+        return block.get(LittleEndian.INT, KEY_LENGTH_OFFSET);
     }
 
     public static int valueBytes(MemorySegment block) {
-        return block.get(INT, VALUE_LENGTH_OFFSET);
+        return block.get(LittleEndian.INT, VALUE_LENGTH_OFFSET);
     }
 
     public static short keyCodec(MemorySegment block) {
-        return block.get(SHORT, KEY_CODEC_OFFSET);
+        return block.get(LittleEndian.SHORT, KEY_CODEC_OFFSET);
     }
 
     public static short valueCodec(MemorySegment block) {
-        return block.get(SHORT, VALUE_CODEC_OFFSET);
+        return block.get(LittleEndian.SHORT, VALUE_CODEC_OFFSET);
     }
 
     public static long expiry(MemorySegment block) {
-        return block.get(LONG, EXPIRY_OFFSET);
+        return block.get(LittleEndian.LONG, EXPIRY_OFFSET);
     }
 
     public static MemorySegment key(MemorySegment block) {
@@ -142,7 +138,7 @@ public final class KeyValueBlock {
     /// @param bytes all of the block
     /// @param check to compute with
     static boolean isKeyIntact(MemorySegment block, ByteBuffer bytes, CRC32C check) {
-        return block.get(INT, KEY_CHECK_OFFSET) == keyCheck(bytes, keyBytes(block), check);
+        return block.get(LittleEndian.INT, KEY_CHECK_OFFSET) == keyCheck(bytes, keyBytes(block), check);
     }
 
     /// Whether the value of a block whose key is intact is as it was sealed.
@@ -158,7 +154,7 @@ public final class KeyValueBlock {
         int key = keyBytes(block);
         int value = valueBytes(block);
         return bytes(key, value) <= block.byteSize()
-                && block.get(INT, VALUE_CHECK_OFFSET) == valueCheck(bytes, key, value, check);
+                && block.get(LittleEndian.INT, VALUE_CHECK_OFFSET) == valueCheck(bytes, key, value, check);
     }
 
     /// Whether `block`, whose key is intact, holds the key in `[HEADER_BYTES, HEADER_BYTES + keyBytes)` of `image`.

@@ -1,19 +1,19 @@
 package io.leasehold.structures.internal.map.layout;
 
 import com.google.common.math.LongMath;
-import io.leasehold.lease.HeapKind;
 import io.leasehold.structures.MapOptions;
 import io.leasehold.structures.internal.memory.Access;
 import io.leasehold.structures.internal.memory.Exclusive;
+import io.leasehold.structures.internal.memory.LittleEndian;
 import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.memory.StaleAccess;
 import io.leasehold.structures.internal.retry.RetryBudget;
 import io.leasehold.structures.internal.retry.TimeLimit;
+import io.leasehold.structures.internal.value.CodecName;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.math.RoundingMode;
-import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.OptionalInt;
@@ -61,7 +61,6 @@ public record MapRoot(long address, int seed, SubtableShape shape, int rootDepth
     public static final int COUNTER_BYTES = 64;
     public static final int DEPTH_OFFSET = COUNTERS_OFFSET + COUNTERS * COUNTER_BYTES;
     static final int ENTRIES_OFFSET = DEPTH_OFFSET + 64;
-    static final int CODEC_NAME_BYTES_MAX = 60;
 
     public static final int HEADER_BYTES = COUNTERS_OFFSET;
     private static final int SEED_OFFSET = 8;
@@ -70,8 +69,6 @@ public record MapRoot(long address, int seed, SubtableShape shape, int rootDepth
     private static final int MAX_DEPTH_OFFSET = 24;
     private static final int ENTRY_DEPTH_SHIFT = 56;
     private static final long BLOCK_MASK = (1L << 42) - 1;
-    private static final ValueLayout.OfInt INT = ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
-    private static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
 
     /// The length of a root whose directory can be `maxDepth` deep.
     public static long bytes(int maxDepth) {
@@ -89,8 +86,8 @@ public record MapRoot(long address, int seed, SubtableShape shape, int rootDepth
     /// @throws IllegalArgumentException if it has other codecs, or is no map
     public static MapRoot open(Memory memory, MapOptions options, String keyCodec, String valueCodec, long expectedSize,
             OptionalInt seed) {
-        checkName(keyCodec);
-        checkName(valueCodec);
+        CodecName.check(keyCodec);
+        CodecName.check(valueCodec);
         RetryBudget budget = limitOf(options).budget(memory, "opening of a map");
         try (Access access = memory.access()) {
             if (magic(memory, access, budget) == 0) {
@@ -105,18 +102,19 @@ public record MapRoot(long address, int seed, SubtableShape shape, int rootDepth
     ///
     /// @throws IllegalArgumentException if the map has other codecs, or is no map
     public static MapRoot decode(long address, MemorySegment header, String keyCodec, String valueCodec) {
-        if (header.get(LONG, 0) != MAGIC && header.get(LONG, 0) != UPGRADED_MAGIC) {
+        if (header.get(LittleEndian.LONG, 0) != MAGIC && header.get(LittleEndian.LONG, 0) != UPGRADED_MAGIC) {
             throw new IllegalArgumentException("there is no map of this format here: its first word is 0x"
-                    + Long.toHexString(header.get(LONG, 0)) + ", not 0x" + Long.toHexString(MAGIC));
+                    + Long.toHexString(header.get(LittleEndian.LONG, 0)) + ", not 0x" + Long.toHexString(MAGIC));
         }
         checkCodec("keys", name(header, KEY_CODEC_OFFSET), keyCodec);
         checkCodec("values", name(header, VALUE_CODEC_OFFSET), valueCodec);
-        int rootDepth = header.get(INT, ROOT_DEPTH_OFFSET);
-        if (rootDepth < 0 || Math.max(rootDepth, header.get(INT, MAX_DEPTH_OFFSET)) > HashBits.DEPTH_MAX) {
+        int rootDepth = header.get(LittleEndian.INT, ROOT_DEPTH_OFFSET);
+        int maxDepth = Math.max(rootDepth, header.get(LittleEndian.INT, MAX_DEPTH_OFFSET));
+        if (rootDepth < 0 || maxDepth > HashBits.DEPTH_MAX) {
             throw new IllegalArgumentException("the map's root is damaged: its directory may be deeper than " + HashBits.DEPTH_MAX);
         }
-        return new MapRoot(address, header.get(INT, SEED_OFFSET), new SubtableShape(header.get(INT, SHAPE_OFFSET)), rootDepth,
-                Math.max(rootDepth, header.get(INT, MAX_DEPTH_OFFSET)));
+        return new MapRoot(address, header.get(LittleEndian.INT, SEED_OFFSET),
+                new SubtableShape(header.get(LittleEndian.INT, SHAPE_OFFSET)), rootDepth, maxDepth);
     }
 
     /// The names of the codecs of keys and values in the first bytes of a root.
@@ -196,10 +194,10 @@ public record MapRoot(long address, int seed, SubtableShape shape, int rootDepth
                 int depth = Math.min(rootDepth, FirstSubtables.depthFor(expectedSize, shape));
                 MemorySegment directory = FirstSubtables.write(memory, access, shape, depth);
                 MemorySegment header = Arena.ofAuto().allocate(HEADER_BYTES, Long.BYTES);
-                header.set(INT, SEED_OFFSET, seed.orElseGet(memory.random()::nextInt));
-                header.set(INT, SHAPE_OFFSET, shape.groups());
-                header.set(INT, ROOT_DEPTH_OFFSET, rootDepth);
-                header.set(INT, MAX_DEPTH_OFFSET, options.maxDepth() > rootDepth ? options.maxDepth() : 0);
+                header.set(LittleEndian.INT, SEED_OFFSET, seed.orElseGet(memory.random()::nextInt));
+                header.set(LittleEndian.INT, SHAPE_OFFSET, shape.groups());
+                header.set(LittleEndian.INT, ROOT_DEPTH_OFFSET, rootDepth);
+                header.set(LittleEndian.INT, MAX_DEPTH_OFFSET, options.maxDepth() > rootDepth ? options.maxDepth() : 0);
                 putName(header, KEY_CODEC_OFFSET, keyCodec);
                 putName(header, VALUE_CODEC_OFFSET, valueCodec);
                 exclusive.write(memory.root(), header);
@@ -215,28 +213,17 @@ public record MapRoot(long address, int seed, SubtableShape shape, int rootDepth
     }
 
     private static long magic(Memory memory, Access access, RetryBudget budget) {
-        return header(memory, access, budget).get(LONG, 0);
+        return header(memory, access, budget).get(LittleEndian.LONG, 0);
     }
 
     private static MemorySegment header(Memory memory, Access access, RetryBudget budget) {
         while (true) {
             try {
-                access.next();
-                int position = access.read(HeapKind.INDEX, memory.root(), HEADER_BYTES);
-                access.execute();
-                return access.data(position);
+                return access.readNow(memory.root(), HEADER_BYTES);
             } catch (StaleAccess e) {
                 access.restart();
                 budget.retry("read the root", e);
             }
-        }
-    }
-
-    private static void checkName(String codec) {
-        int bytes = codec.getBytes(StandardCharsets.UTF_8).length;
-        if (bytes < 1 || bytes > CODEC_NAME_BYTES_MAX) {
-            throw new IllegalArgumentException(
-                    "codec name '" + codec + "' has " + bytes + " bytes of UTF-8, not 1 to " + CODEC_NAME_BYTES_MAX);
         }
     }
 
@@ -250,13 +237,13 @@ public record MapRoot(long address, int seed, SubtableShape shape, int rootDepth
 
     private static void putName(MemorySegment header, int offset, String codec) {
         byte[] bytes = codec.getBytes(StandardCharsets.UTF_8);
-        header.set(INT, offset, bytes.length);
+        header.set(LittleEndian.INT, offset, bytes.length);
         MemorySegment.copy(bytes, 0, header, ValueLayout.JAVA_BYTE, offset + Integer.BYTES, bytes.length);
     }
 
     private static String name(MemorySegment header, int offset) {
-        int length = header.get(INT, offset);
-        if (length < 1 || length > CODEC_NAME_BYTES_MAX) {
+        int length = header.get(LittleEndian.INT, offset);
+        if (length < 1 || length > CodecName.BYTES_MAX) {
             throw new IllegalArgumentException("the map's root is damaged: a codec name of " + length + " bytes");
         }
         return new String(header.asSlice(offset + Integer.BYTES, length).toArray(ValueLayout.JAVA_BYTE), StandardCharsets.UTF_8);

@@ -77,6 +77,15 @@ public record SubtableShape(int groups) {
         return 0;
     }
 
+    public static boolean hasFrozenSlot(long[] words) {
+        for (int i = 0; i < words.length; i++) {
+            if (!isHeader(i) && SlotWord.isFrozen(words[i])) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     /// How many of the words of a subtable are entries.
     public static int entries(long[] words) {
         int count = 0;

@@ -60,10 +60,8 @@ final class ResidentSubtable {
         if (memory.isLocked(address, bytes())) {
             throw new Declined("a client holds the subtable");
         }
-        for (int i = 0; i < words.length; i++) {
-            if (!SubtableShape.isHeader(i) && SlotWord.isFrozen(words[i])) {
-                throw new Declined("a client has begun to replace the subtable");
-            }
+        if (SubtableShape.hasFrozenSlot(words)) {
+            throw new Declined("a client has begun to replace the subtable");
         }
         directory.requireSettled(address, depth, suffix);
     }

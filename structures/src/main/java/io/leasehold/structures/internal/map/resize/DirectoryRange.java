@@ -9,18 +9,17 @@ import io.leasehold.structures.internal.map.state.MapContext;
 import io.leasehold.structures.internal.memory.Access;
 import io.leasehold.structures.internal.memory.Exclusive;
 import io.leasehold.structures.internal.memory.FormatUpgrade;
+import io.leasehold.structures.internal.memory.LittleEndian;
 import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.memory.StaleAccess;
 import io.leasehold.structures.internal.retry.RetryBudget;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
-import java.nio.ByteOrder;
 
 /// The entries of the directory that lead, or should lead, to one subtable: every `2^depth`th. Thread-safe.
 final class DirectoryRange {
     /// Entries of the directory that are copied at once.
     private static final int ENTRIES_MAX = 1 << 14;
-    private static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG.withOrder(ByteOrder.LITTLE_ENDIAN);
 
     private final MapRoot root;
     private final Memory memory;
@@ -105,16 +104,12 @@ final class DirectoryRange {
     }
 
     private long copyOfRoot(Access access) {
-        access.next();
-        int position = access.read(HeapKind.INDEX, root.depthAddress(), root.directoryBytes(root.depthAddress()));
-        access.execute();
-        MemorySegment image = MemorySegment.ofArray(access.data(position).toArray(ValueLayout.JAVA_BYTE));
+        MemorySegment entries = access.readNow(root.depthAddress(), root.directoryBytes(root.depthAddress()));
+        MemorySegment image = MemorySegment.ofArray(entries.toArray(ValueLayout.JAVA_BYTE));
         int bytes = (int) (MapRoot.bytes(root.maxDepth()) - MapRoot.DEPTH_OFFSET);
         long block = memory.allocateBeside(HeapKind.INDEX, bytes, root.address());
         try {
-            access.next();
-            access.write(HeapKind.INDEX, block, image);
-            access.execute();
+            access.writeNow(block, image);
             return block;
         } catch (RuntimeException e) {
             memory.abandon(HeapKind.INDEX, block, bytes);
@@ -136,7 +131,7 @@ final class DirectoryRange {
             }
             access.execute();
             for (long i = from; i < to; i++) {
-                consumer.accept(held.suffix() | i << held.depth(), access.data((int) (i - from)).get(LONG, 0));
+                consumer.accept(held.suffix() | i << held.depth(), access.data((int) (i - from)).get(LittleEndian.WORD, 0));
             }
         }
     }
@@ -146,10 +141,8 @@ final class DirectoryRange {
         long half = 1L << table.depth();
         for (long from = 0; from < half; from += ENTRIES_MAX) {
             int bytes = (int) Math.min(half - from, ENTRIES_MAX) * Long.BYTES;
-            access.next();
-            int position = access.read(HeapKind.INDEX, MapRoot.entryAddress(table.address(), from), bytes);
-            access.execute();
-            right.write(MapRoot.entryAddress(table.address(), half + from), access.data(position));
+            MemorySegment entries = access.readNow(MapRoot.entryAddress(table.address(), from), bytes);
+            right.write(MapRoot.entryAddress(table.address(), half + from), entries);
         }
         right.writeWord(table.address(), table.depth() + 1);
         return new Directory.Table(table.address(), table.depth() + 1);

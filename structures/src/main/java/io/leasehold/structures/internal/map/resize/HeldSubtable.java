@@ -9,17 +9,15 @@ import io.leasehold.structures.internal.map.state.Directory;
 import io.leasehold.structures.internal.map.state.MapContext;
 import io.leasehold.structures.internal.memory.Access;
 import io.leasehold.structures.internal.memory.Exclusive;
+import io.leasehold.structures.internal.memory.LittleEndian;
 import io.leasehold.structures.internal.retry.RetryBudget;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
-import java.nio.ByteOrder;
 import java.time.Duration;
 
 /// A subtable that is held exclusively, from when it is looked at until others have taken its place. For one thread.
 final class HeldSubtable implements AutoCloseable {
     /// Steps of one doorbell.
     static final int STEPS_MAX = 256;
-    private static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG.withOrder(ByteOrder.LITTLE_ENDIAN);
 
     private final MapContext<?, ?> context;
     private final long address;
@@ -63,10 +61,7 @@ final class HeldSubtable implements AutoCloseable {
 
     /// Reads the subtable.
     void read(Access access) {
-        access.next();
-        int position = access.read(HeapKind.INDEX, address, context.shape().bytes());
-        access.execute();
-        MemorySegment.copy(access.data(position), LONG, 0, words, 0, words.length);
+        MemorySegment.copy(access.readNow(address, context.shape().bytes()), LittleEndian.WORD, 0, words, 0, words.length);
         for (int i = 0; i < words.length; i += SubtableShape.BUCKET_WORDS) {
             if (!HeaderWord.isMoved(words[i]) && words[i] != HeaderWord.live(depth, suffix)) {
                 throw damaged("header 0x" + Long.toHexString(words[i]) + " at word " + i);
@@ -81,12 +76,7 @@ final class HeldSubtable implements AutoCloseable {
 
     /// Whether a slot is frozen: somebody has begun to put others in the place of this subtable.
     boolean hasBegun() {
-        for (int i = 0; i < words.length; i++) {
-            if (!SubtableShape.isHeader(i) && SlotWord.isFrozen(words[i])) {
-                return true;
-            }
-        }
-        return false;
+        return SubtableShape.hasFrozenSlot(words);
     }
 
     boolean isEntry(int index) {

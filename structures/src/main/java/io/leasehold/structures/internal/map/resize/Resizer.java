@@ -11,12 +11,10 @@ import io.leasehold.structures.internal.map.state.Directory;
 import io.leasehold.structures.internal.map.state.MapContext;
 import io.leasehold.structures.internal.memory.Access;
 import io.leasehold.structures.internal.memory.Exclusive;
+import io.leasehold.structures.internal.memory.LittleEndian;
 import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.memory.StaleAccess;
 import io.leasehold.structures.internal.retry.RetryBudget;
-import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
-import java.nio.ByteOrder;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -60,7 +58,6 @@ public final class Resizer {
     public static final int MERGES_MAX = 24;
     /// Of how many removals one looks whether there is something to merge, as a part of a subtable's slots.
     private static final int LOOKS_PER_SUBTABLE = 8;
-    private static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG.withOrder(ByteOrder.LITTLE_ENDIAN);
 
     private final MapContext<?, ?> context;
     private final Memory memory;
@@ -267,10 +264,7 @@ public final class Resizer {
         /// The header that leads to what the subtable, which is frozen, was merged into; 0 if it was not.
         private long decidedMerge(Access access, boolean isGuarded) {
             if (isGuarded) {
-                access.next();
-                int position = access.read(HeapKind.INDEX, sibling.subtable(), shape.bytes());
-                access.execute();
-                long header = SubtableShape.movedHeader(words(access, position));
+                long header = SubtableShape.movedHeader(access.readNow(sibling.subtable(), shape.bytes()).toArray(LittleEndian.WORD));
                 return HeaderWord.isJoined(header) && HeaderWord.depth(header) < place.depth() ? header : 0;
             }
             if (bit() == 0 || sibling.depth() >= place.depth()) {
@@ -278,10 +272,7 @@ public final class Resizer {
             }
             // The sibling's keys are in a subtable that should have this one's too: a merged one, or the parent of both, whose
             // splitter has not flipped that entry yet.
-            access.next();
-            int position = access.read(HeapKind.INDEX, sibling.subtable(), Long.BYTES);
-            access.execute();
-            boolean isMerged = HeaderWord.isLive(access.data(position).get(LONG, 0));
+            boolean isMerged = HeaderWord.isLive(access.readWordNow(sibling.subtable()));
             return isMerged ? HeaderWord.joined(sibling.depth(), sibling.subtable()) : 0;
         }
 
@@ -319,19 +310,13 @@ public final class Resizer {
                 int position = access.read(HeapKind.INDEX, place.subtable(), shape.bytes());
                 access.read(HeapKind.INDEX, sibling.subtable(), shape.bytes());
                 access.execute();
-                int own = SubtableShape.entries(words(access, position));
-                int others = SubtableShape.entries(words(access, position + 1));
+                int own = SubtableShape.entries(access.data(position).toArray(LittleEndian.WORD));
+                int others = SubtableShape.entries(access.data(position + 1).toArray(LittleEndian.WORD));
                 if (!hasEqualSibling()) {
                     return shape.isSparse(own) && shape.isSparse(others) ? Load.DEEPER_SIBLING : Load.DENSE;
                 }
                 return shape.isSparse(own + others) ? Load.SPARSE : Load.DENSE;
             }
-        }
-
-        private long[] words(Access access, int position) {
-            long[] words = new long[shape.words()];
-            MemorySegment.copy(access.data(position), LONG, 0, words, 0, words.length);
-            return words;
         }
 
         /// Merges the subtable of the hash with its sibling, if they are still sparse and nobody else is at one of them.

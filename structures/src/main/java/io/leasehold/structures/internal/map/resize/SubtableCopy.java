@@ -1,6 +1,5 @@
 package io.leasehold.structures.internal.map.resize;
 
-import io.leasehold.lease.HeapKind;
 import io.leasehold.structures.internal.map.layout.HashBits;
 import io.leasehold.structures.internal.map.layout.HeaderWord;
 import io.leasehold.structures.internal.map.layout.KeyValueBlock;
@@ -8,13 +7,12 @@ import io.leasehold.structures.internal.map.layout.SlotWord;
 import io.leasehold.structures.internal.map.layout.SubtableShape;
 import io.leasehold.structures.internal.memory.Access;
 import io.leasehold.structures.internal.memory.Exclusive;
+import io.leasehold.structures.internal.memory.LittleEndian;
 import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.memory.StaleAccess;
 import io.leasehold.structures.internal.retry.RetryBudget;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
-import java.nio.ByteOrder;
 import java.util.stream.IntStream;
 
 /// What takes the place of frozen subtables: put together in local memory, then written with one WRITE to a block that nobody
@@ -22,8 +20,6 @@ import java.util.stream.IntStream;
 ///
 /// Of the slots only committed words are copied, thawed: a tentative one has failed by being frozen.
 final class SubtableCopy {
-    private static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG.withOrder(ByteOrder.LITTLE_ENDIAN);
-
     private final SubtableShape shape;
     private final Access access;
     private final RetryBudget budget;
@@ -51,7 +47,7 @@ final class SubtableCopy {
     private void distribute(HeldSubtable parent, int[] entries, long[] hashes, MemorySegment image) {
         for (int i = 0; i < entries.length; i++) {
             long child = hashes[i] >>> parent.depth() & 1;
-            image.setAtIndex(LONG, child * shape.words() + entries[i], SlotWord.thaw(parent.word(entries[i])));
+            image.setAtIndex(LittleEndian.WORD, child * shape.words() + entries[i], SlotWord.thaw(parent.word(entries[i])));
         }
     }
 
@@ -78,8 +74,8 @@ final class SubtableCopy {
         int count = 0;
         for (int i = 0; i < second.words(); i++) {
             if (second.isEntry(i)) {
-                if (image.getAtIndex(LONG, i) == 0) {
-                    image.setAtIndex(LONG, i, SlotWord.thaw(second.word(i)));
+                if (image.getAtIndex(LittleEndian.WORD, i) == 0) {
+                    image.setAtIndex(LittleEndian.WORD, i, SlotWord.thaw(second.word(i)));
                 } else {
                     displaced[count++] = i;
                 }
@@ -91,9 +87,9 @@ final class SubtableCopy {
             if (slot < 0) {
                 return 0;
             }
-            image.setAtIndex(LONG, slot, SlotWord.thaw(second.word(displaced[i])));
+            image.setAtIndex(LittleEndian.WORD, slot, SlotWord.thaw(second.word(displaced[i])));
         }
-        write(block, image);
+        access.writeNow(block, image);
         return HeaderWord.joined(first.depth() - 1, block);
     }
 
@@ -103,14 +99,14 @@ final class SubtableCopy {
 
     private void headers(MemorySegment image, int subtable, int depth, long suffix) {
         for (int i = 0; i < shape.words(); i += SubtableShape.BUCKET_WORDS) {
-            image.setAtIndex(LONG, (long) subtable * shape.words() + i, HeaderWord.live(depth, suffix));
+            image.setAtIndex(LittleEndian.WORD, (long) subtable * shape.words() + i, HeaderWord.live(depth, suffix));
         }
     }
 
     private static void put(MemorySegment image, HeldSubtable old) {
         for (int i = 0; i < old.words(); i++) {
             if (old.isEntry(i)) {
-                image.setAtIndex(LONG, i, SlotWord.thaw(old.word(i)));
+                image.setAtIndex(LittleEndian.WORD, i, SlotWord.thaw(old.word(i)));
             }
         }
     }
@@ -157,11 +153,5 @@ final class SubtableCopy {
                 budget.retry("copy", e);
             }
         }
-    }
-
-    private void write(long block, MemorySegment image) {
-        access.next();
-        access.write(HeapKind.INDEX, block, image);
-        access.execute();
     }
 }

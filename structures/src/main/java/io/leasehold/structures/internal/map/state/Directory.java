@@ -4,9 +4,8 @@ import io.leasehold.lease.HeapKind;
 import io.leasehold.structures.internal.map.layout.HashBits;
 import io.leasehold.structures.internal.map.layout.MapRoot;
 import io.leasehold.structures.internal.memory.Access;
+import io.leasehold.structures.internal.memory.LittleEndian;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
-import java.nio.ByteOrder;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
@@ -22,8 +21,6 @@ import org.jspecify.annotations.Nullable;
 public final class Directory {
     /// Entries that are read at once: one READ of 512 bytes.
     public static final int RANGE = 64;
-
-    private static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG.withOrder(ByteOrder.LITTLE_ENDIAN);
 
     /// One entry as it was read.
     ///
@@ -80,7 +77,7 @@ public final class Directory {
     ///
     /// @return `null` if the directory has moved, or has become deeper and the entry for `hash` was not among those read: look again
     public @Nullable Entry take(Access access, long hash, Lookup lookup) {
-        long depthWord = access.data(lookup.position).get(LONG, 0);
+        long depthWord = access.data(lookup.position).get(LittleEndian.WORD, 0);
         if (MapRoot.movedTo(depthWord) != 0) {
             table = MapRoot.movedTo(depthWord);
             return null;
@@ -96,7 +93,7 @@ public final class Directory {
         long since = access.since();
         Entry wanted = null;
         for (int i = 0; i < count; i++) {
-            long word = words.getAtIndex(LONG, i);
+            long word = words.getAtIndex(LittleEndian.WORD, i);
             int index = (int) lookup.start + i;
             Entry entry = keep(now, index, new Entry(MapRoot.entrySubtable(word), MapRoot.entryDepth(word), since));
             if (index == HashBits.suffix(hash, depth)) {
@@ -141,10 +138,7 @@ public final class Directory {
     public Table readTable(Access access) {
         while (true) {
             long at = table;
-            access.next();
-            int position = access.read(HeapKind.INDEX, at, Long.BYTES);
-            access.execute();
-            long depthWord = access.data(position).get(LONG, 0);
+            long depthWord = access.readWordNow(at);
             if (MapRoot.movedTo(depthWord) == 0) {
                 return new Table(at, (int) depthWord);
             }

@@ -4,11 +4,10 @@ import io.leasehold.lease.HeapKind;
 import io.leasehold.structures.internal.map.layout.HashBits;
 import io.leasehold.structures.internal.map.layout.MapRoot;
 import io.leasehold.structures.internal.memory.Access;
+import io.leasehold.structures.internal.memory.LittleEndian;
 import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.memory.StaleAccess;
 import io.leasehold.structures.internal.retry.RetryBudget;
-import java.lang.foreign.ValueLayout;
-import java.nio.ByteOrder;
 import java.util.Arrays;
 
 /// The number of entries, kept in counters on lines of their own, so that insertions of different keys seldom meet at one word.
@@ -18,8 +17,6 @@ import java.util.Arrays;
 /// client that dies in between leaves the number wrong by one. Each node of a cluster has counters of its own, for the subtables
 /// there; only their sum means something.
 public final class SizeCounters {
-    private static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG.withOrder(ByteOrder.LITTLE_ENDIAN);
-
     private static final int ATTEMPTS_MAX = 16;
 
     private final MapRoot root;
@@ -104,7 +101,7 @@ public final class SizeCounters {
         long sum = 0;
         for (int position : positions) {
             for (int i = 0; i < MapRoot.COUNTERS; i++) {
-                sum += access.data(position).get(LONG, (long) i * MapRoot.COUNTER_BYTES);
+                sum += access.data(position).get(LittleEndian.WORD, (long) i * MapRoot.COUNTER_BYTES);
             }
         }
         return sum;

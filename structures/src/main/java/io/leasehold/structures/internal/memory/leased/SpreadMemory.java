@@ -12,6 +12,7 @@ import io.leasehold.lease.Session;
 import io.leasehold.structures.Protection;
 import io.leasehold.structures.internal.memory.Access;
 import io.leasehold.structures.internal.memory.Exclusive;
+import io.leasehold.structures.internal.memory.LittleEndian;
 import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.memory.StaleAccess;
 import io.leasehold.structures.internal.retry.Pacing;
@@ -19,8 +20,6 @@ import io.leasehold.structures.internal.retry.RetryBudget;
 import io.leasehold.structures.internal.retry.TimeLimit;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.lang.foreign.ValueLayout;
-import java.nio.ByteOrder;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -59,7 +58,6 @@ public final class SpreadMemory implements HeapMemory {
     private static final int POOLED_ACCESSES = 256;
     private static final int LOCKS = 16;
     private static final TimeLimit ADMISSION = TimeLimit.fixed(Duration.ofSeconds(5));
-    private static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
     private static final Logger LOG = System.getLogger(SpreadMemory.class.getName());
 
     private final Session session;
@@ -164,11 +162,7 @@ public final class SpreadMemory implements HeapMemory {
     ///
     /// @throws NodeUnavailableException if that part was made in another epoch
     private boolean isAdmitted(int node, long epoch) {
-        long listed = atRoot("looking for node " + node + " in", access -> {
-            int position = access.read(HeapKind.INDEX, epochAddress(node), Long.BYTES);
-            access.execute();
-            return access.data(position).get(LONG, 0);
-        });
+        long listed = atRoot("looking for node " + node + " in", access -> access.readWordNow(epochAddress(node)));
         requireEpoch(node, listed, epoch);
         return listed != 0;
     }
@@ -306,11 +300,8 @@ public final class SpreadMemory implements HeapMemory {
     /// One round trip.
     @Override
     public long[] roots() {
-        long[] epochs = atRoot("listing the parts of", access -> {
-            int position = access.read(HeapKind.INDEX, epochAddress(0), (int) EPOCHS_BYTES);
-            access.execute();
-            return access.data(position).toArray(LONG);
-        });
+        long[] epochs = atRoot("listing the parts of",
+                access -> access.readNow(epochAddress(0), (int) EPOCHS_BYTES).toArray(LittleEndian.LONG));
         List<Long> roots = new ArrayList<>(List.of(root()));
         for (int i = 0; i < NODES_MAX; i++) {
             if (epochs[i] != 0 && i != node()) {

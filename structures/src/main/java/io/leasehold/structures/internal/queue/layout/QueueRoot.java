@@ -57,11 +57,9 @@ public final class QueueRoot {
             if (SegmentLayout.word(read(access, memory.root()), 0) != 0) {
                 return;
             }
-            access.next();
             SegmentLayout layout = new SegmentLayout(shape.slots());
             long segment = memory.allocate(HeapKind.INDEX, layout.bytes());
-            access.write(HeapKind.INDEX, segment, layout.image(0, 0));
-            access.execute();
+            access.writeNow(segment, layout.image(0, 0));
             MemorySegment root = MemorySegment.ofArray(new byte[QueueShape.ROOT_BYTES]);
             shape.encode(root, SegmentLayout.pointer(0, segment));
             exclusive.write(memory.root() + Long.BYTES, root.asSlice(Long.BYTES));

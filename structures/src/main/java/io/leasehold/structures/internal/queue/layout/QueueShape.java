@@ -3,6 +3,7 @@ package io.leasehold.structures.internal.queue.layout;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.DeliveryMode;
 import io.leasehold.structures.QueueOptions;
+import io.leasehold.structures.internal.value.CodecName;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
@@ -42,17 +43,12 @@ public record QueueShape(int capacity, int slots, DeliveryMode delivery, long vi
     public static final int TAKING_AT = 384;
     static final int CODEC_AT = 448;
     public static final int ROOT_BYTES = 512;
-    static final int CODEC_BYTES_MAX = 60;
 
     private static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.nativeOrder());
     private static final ValueLayout.OfInt INT = ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.nativeOrder());
 
     public QueueShape {
-        int bytes = codec.getBytes(StandardCharsets.UTF_8).length;
-        if (bytes < 1 || bytes > CODEC_BYTES_MAX) {
-            throw new IllegalArgumentException(
-                    "codec name '" + codec + "' has " + bytes + " bytes of UTF-8, not 1 to " + CODEC_BYTES_MAX);
-        }
+        CodecName.check(codec);
     }
 
     public static QueueShape of(QueueOptions options, Codec<?> codec) {
@@ -72,7 +68,7 @@ public record QueueShape(int capacity, int slots, DeliveryMode delivery, long vi
         int slots = root.get(INT, SLOTS_AT);
         long delivery = root.get(LONG, DELIVERY_AT);
         DeliveryMode mode = Arrays.stream(DeliveryMode.values()).filter(each -> code(each) == delivery).findFirst().orElse(null);
-        if (nameBytes < 1 || nameBytes > CODEC_BYTES_MAX || capacity < 1 || slots < 2 || slots > SegmentLayout.SLOTS_MAX
+        if (nameBytes < 1 || nameBytes > CodecName.BYTES_MAX || capacity < 1 || slots < 2 || slots > SegmentLayout.SLOTS_MAX
                 || mode == null) {
             throw new IllegalArgumentException("the root of queue '" + queue + "' is damaged: capacity " + capacity + ", " + slots
                     + " slots, delivery " + delivery + ", a codec name of " + nameBytes + " bytes; destroy the queue and make it anew");

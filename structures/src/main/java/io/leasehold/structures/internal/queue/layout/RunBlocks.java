@@ -1,11 +1,11 @@
 package io.leasehold.structures.internal.queue.layout;
 
 import io.leasehold.structures.Codec;
+import io.leasehold.structures.internal.memory.LittleEndian;
 import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.value.Stored;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
-import java.nio.ByteOrder;
 import java.util.List;
 import java.util.zip.CRC32C;
 
@@ -33,9 +33,6 @@ public final class RunBlocks<E> {
     static final int ENCODED_BYTES_MAX = 64 << 20;
     /// Elements share a block as long as their encodings are no longer together.
     static final int TOGETHER_BYTES_MAX = 1 << 18;
-
-    private static final ValueLayout.OfInt INT = ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
-    private static final ValueLayout.OfShort SHORT = ValueLayout.JAVA_SHORT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
 
     private final Codec<E> codec;
     private final int codecId;
@@ -69,25 +66,25 @@ public final class RunBlocks<E> {
         int bytes = (first + encoded + Memory.GRANULE - 1) / Memory.GRANULE * Memory.GRANULE;
         MemorySegment block = MemorySegment.ofArray(new byte[bytes]);
         for (int i = 0, from = 0; i < count; from = ends[i++]) {
-            block.set(INT, ENDS_AT + i * Integer.BYTES, ends[i]);
+            block.set(LittleEndian.INT, ENDS_AT + i * Integer.BYTES, ends[i]);
             codec.encode(elements.get(i), block.asSlice(first + from, ends[i] - from));
         }
         block.set(ValueLayout.JAVA_BYTE, FORMAT_AT, FORMAT);
-        block.set(SHORT, COUNT_AT, (short) count);
-        block.set(INT, CODEC_AT, codecId);
-        block.set(INT, LENGTH_AT, first + encoded - ENDS_AT);
-        block.set(INT, CHECKSUM_AT, checksum(block.asSlice(ENDS_AT, first + encoded - ENDS_AT)));
+        block.set(LittleEndian.SHORT, COUNT_AT, (short) count);
+        block.set(LittleEndian.INT, CODEC_AT, codecId);
+        block.set(LittleEndian.INT, LENGTH_AT, first + encoded - ENDS_AT);
+        block.set(LittleEndian.INT, CHECKSUM_AT, checksum(block.asSlice(ENDS_AT, first + encoded - ENDS_AT)));
         return block;
     }
 
     /// How many elements are in an image that [#encode] made.
     public static int count(MemorySegment image) {
-        return image.get(SHORT, COUNT_AT);
+        return image.get(LittleEndian.SHORT, COUNT_AT);
     }
 
     /// The length of the first element's encoding in an image that [#encode] made. No other element there is long.
     public static int firstBytes(MemorySegment image) {
-        return image.get(INT, ENDS_AT);
+        return image.get(LittleEndian.INT, ENDS_AT);
     }
 
     private int encodedBytes(E element) {
@@ -104,9 +101,9 @@ public final class RunBlocks<E> {
     /// @throws IllegalStateException if the block is not what [#encode] made of `count` elements
     public Elements open(MemorySegment block, int count) {
         byte format = block.get(ValueLayout.JAVA_BYTE, FORMAT_AT);
-        int codecFound = block.get(INT, CODEC_AT);
-        int countFound = block.get(SHORT, COUNT_AT);
-        int length = block.get(INT, LENGTH_AT);
+        int codecFound = block.get(LittleEndian.INT, CODEC_AT);
+        int countFound = block.get(LittleEndian.SHORT, COUNT_AT);
+        int length = block.get(LittleEndian.INT, LENGTH_AT);
         if (format != FORMAT || codecFound != codecId || countFound != count || length < count * Integer.BYTES
                 || length > block.byteSize() - ENDS_AT) {
             throw new IllegalStateException("element block is damaged: format " + format + ", codec 0x"
@@ -116,9 +113,9 @@ public final class RunBlocks<E> {
         }
         MemorySegment content = block.asSlice(ENDS_AT, length);
         int checksum = checksum(content);
-        if (checksum != block.get(INT, CHECKSUM_AT)) {
+        if (checksum != block.get(LittleEndian.INT, CHECKSUM_AT)) {
             throw new IllegalStateException("element block is damaged: checksum 0x" + Integer.toHexString(checksum) + " of "
-                    + length + " bytes, stored 0x" + Integer.toHexString(block.get(INT, CHECKSUM_AT)));
+                    + length + " bytes, stored 0x" + Integer.toHexString(block.get(LittleEndian.INT, CHECKSUM_AT)));
         }
         return new Elements(content.asReadOnly(), count);
     }
@@ -152,8 +149,8 @@ public final class RunBlocks<E> {
         }
 
         private MemorySegment bytes(int index) {
-            int from = index == 0 ? 0 : content.get(INT, (index - 1L) * Integer.BYTES);
-            int to = content.get(INT, (long) index * Integer.BYTES);
+            int from = index == 0 ? 0 : content.get(LittleEndian.INT, (index - 1L) * Integer.BYTES);
+            int to = content.get(LittleEndian.INT, (long) index * Integer.BYTES);
             if (from < 0 || to < from || to > content.byteSize() - (long) count * Integer.BYTES) {
                 throw new IllegalStateException("element block is damaged: element " + index + " lies from " + from + " to " + to
                         + " of " + content.byteSize() + " bytes");
