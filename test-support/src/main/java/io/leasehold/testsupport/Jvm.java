@@ -69,6 +69,8 @@ public final class Jvm {
         if (Tier.isQuick()) {
             // At small counts the optimising compiler takes more processor time than it saves.
             command.add("-XX:TieredStopAtLevel=1");
+            // So does G1. This flag makes the serial collector the default, and still lets a test choose another.
+            command.add("-XX:+NeverActAsServerClassMachine");
         }
         command.addAll(options);
         command.addAll(List.of("-cp", classPath, mainClass));
