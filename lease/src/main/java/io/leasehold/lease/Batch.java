@@ -9,6 +9,7 @@ import io.leasehold.lease.internal.client.session.SessionCore;
 import io.leasehold.lease.internal.time.SystemClock;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
+import java.lang.invoke.ConstantBootstraps;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.util.Objects;
@@ -42,15 +43,8 @@ public final class Batch implements AutoCloseable {
     }
 
     private static final Phase[] PHASES = Phase.values();
-    private static final VarHandle PHASE;
-
-    static {
-        try {
-            PHASE = MethodHandles.lookup().findVarHandle(Batch.class, "phase", int.class);
-        } catch (ReflectiveOperationException e) {
-            throw new ExceptionInInitializerError(e);
-        }
-    }
+    private static final VarHandle PHASE =
+            ConstantBootstraps.fieldVarHandle(MethodHandles.lookup(), "phase", VarHandle.class, Batch.class, int.class);
 
     private final SessionCore session;
     private BatchScratch scratch;

@@ -88,6 +88,10 @@ final class ClusterNames {
             }
             return isMine ? made : null;
         }
+        if (!entry.isSet() && failure instanceof CapacityException) {
+            // The node frees an empty entry after a swap, and each name that was refused would otherwise use one up.
+            catalogue.swap(entry, 0);
+        }
         throw failure != null ? failure : new NodeUnavailableException("the cluster has no memory node for '" + name + "'");
     }
 

@@ -6,6 +6,7 @@ import java.net.InetSocketAddress;
 /// The HTTP server of `node --http`, which the module `leasehold-tools` provides.
 /// @hidden
 @InternalApi
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know this standard tag.
 public interface NodeMonitor extends AutoCloseable {
     /// Where it listens.
     InetSocketAddress address();

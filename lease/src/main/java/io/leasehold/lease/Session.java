@@ -54,7 +54,9 @@ import org.jspecify.annotations.Nullable;
 /// threads.
 public final class Session implements AutoCloseable {
     private static final int DELEGATE_SCRATCH_BYTES = 1 << 18;
-    private static final Supplier<UUID> RANDOM_IDS = new SecureRandomIds();
+    private static final SecureRandom RANDOM = new SecureRandom();
+    /// Ids of sessions, which are their secrets too.
+    private static final Supplier<UUID> RANDOM_IDS = () -> new UUID(RANDOM.nextLong(), RANDOM.nextLong());
 
     private final SessionNodes nodes;
     /// Whose names are used: the cluster's, or `null` for the node's own.
@@ -68,16 +70,6 @@ public final class Session implements AutoCloseable {
     private Session(SessionNodes nodes) {
         this.nodes = nodes;
         names = nodes instanceof OneNode ? null : new ClusterNames(nodes, new Catalogue(this::on, RANDOM_IDS), this::on);
-    }
-
-    /// Ids of sessions, which are their secrets too.
-    private static final class SecureRandomIds implements Supplier<UUID> {
-        private final SecureRandom random = new SecureRandom();
-
-        @Override
-        public UUID get() {
-            return new UUID(random.nextLong(), random.nextLong());
-        }
     }
 
     /// Connects to a node with a device of its own. It makes one attempt, so it fails at once where no node listens.

@@ -8,6 +8,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /// Keeps a cluster's session connected to one node past the [idle timeout][Cluster#setIdleTimeout]. Thread-safe.
 /// @hidden
 @InternalApi
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know this standard tag.
 public final class SessionHold implements AutoCloseable {
     private final ResumableSession.Hold hold;
     private final AtomicBoolean isClosed = new AtomicBoolean();

@@ -61,7 +61,7 @@ record SessionMemory(SessionCore core) {
         // No other session can lease the memory in between, so two requests mean the same.
         RemoteAddress address = allocate(request.lengthBytes(), wanted.hint());
         try {
-            return acquire(wanted.leaseAt(address));
+            return Acquisition.one(core, wanted.leaseAt(address));
         } catch (RuntimeException e) {
             discard(address);
             throw e;
@@ -109,7 +109,8 @@ record SessionMemory(SessionCore core) {
             stale.forEach(lease -> lease.lose(Loss.RESIZED));
             core.relinquish(stale.stream().map(HeldLease::id).toList());
             long keptBytes = Math.min(old.lengthBytes(), bytes);
-            try (Lease from = acquire(LeaseRequest.of(old.address(), keptBytes, Set.of(AccessRight.READ), LeaseMode.EXCLUSIVE, term))) {
+            try (Lease from = Acquisition.one(core,
+                    LeaseRequest.of(old.address(), keptBytes, Set.of(AccessRight.READ), LeaseMode.EXCLUSIVE, term))) {
                 from.copyTo(0, to, 0, keptBytes);
             }
         } catch (RuntimeException e) {
@@ -117,10 +118,6 @@ record SessionMemory(SessionCore core) {
             throw e;
         }
         return to.address();
-    }
-
-    private Lease acquire(LeaseRequest request) {
-        return Acquisition.one(core, request);
     }
 
     /// Frees memory whose address the caller of the session will not use again.

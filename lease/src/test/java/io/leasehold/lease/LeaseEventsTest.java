@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.management.ThreadMXBean;
 import io.leasehold.lease.internal.client.data.WorkChain.Kind;
-import io.leasehold.lease.internal.node.grant.LeaseEvents;
 import io.leasehold.lease.internal.protocol.ControlMessage;
+import io.leasehold.lease.internal.settings.LeaseEvents;
 import io.leasehold.testkit.Await;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;

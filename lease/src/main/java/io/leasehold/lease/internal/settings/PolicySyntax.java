@@ -14,7 +14,7 @@ public final class PolicySyntax {
     private PolicySyntax() {
     }
 
-    /// @throws IllegalArgumentException naming the first word that is ambiguous
+    /// Throws an [IllegalArgumentException] that names the first ambiguous word.
     public static void checkNames(List<Word> names) {
         boolean closesComment = names.stream().anyMatch(name -> name.unquoted().endsWith("*/"));
         for (int i = 0; i < names.size(); i++) {

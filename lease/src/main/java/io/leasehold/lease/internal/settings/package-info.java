@@ -1,2 +1,2 @@
-/// What an operator meets: options, files of settings and policy, signals, readiness and meters.
+/// What an operator meets: options, files of settings and policy, signals, readiness, meters and JFR events.
 package io.leasehold.lease.internal.settings;

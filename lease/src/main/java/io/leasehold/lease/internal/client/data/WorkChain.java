@@ -4,6 +4,7 @@ import io.leasehold.rdma.MemoryRegion;
 import io.leasehold.rdma.SendBatch;
 import io.leasehold.rdma.WorkCompletionStatus;
 import java.lang.foreign.MemorySegment;
+import java.lang.invoke.ConstantBootstraps;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.util.Arrays;
@@ -66,17 +67,10 @@ public final class WorkChain {
     private static final int POSITION_BITS = 20;
     private static final int GENERATION_BITS = 24;
 
-    private static final VarHandle STATE;
-    private static final VarHandle LEFT;
-
-    static {
-        try {
-            STATE = MethodHandles.lookup().findVarHandle(WorkChain.class, "state", int.class);
-            LEFT = MethodHandles.lookup().findVarHandle(WorkChain.class, "left", long.class);
-        } catch (ReflectiveOperationException e) {
-            throw new ExceptionInInitializerError(e);
-        }
-    }
+    private static final VarHandle STATE =
+            ConstantBootstraps.fieldVarHandle(MethodHandles.lookup(), "state", VarHandle.class, WorkChain.class, int.class);
+    private static final VarHandle LEFT =
+            ConstantBootstraps.fieldVarHandle(MethodHandles.lookup(), "left", VarHandle.class, WorkChain.class, long.class);
 
     /// Its place in the data path's table.
     final int number;

@@ -208,7 +208,7 @@ public final class ClusterNodes implements SessionNodes {
 
     /// An idle session hears nothing from its node, so the registry's hint counts again.
     boolean seemsWell(int node, ResumableSession session) {
-        return session.isIdle() ? !cluster.member.apply(node).isSuspect() : session.isOpen();
+        return session.current().state().isIdle() ? !cluster.member.apply(node).isSuspect() : session.isOpen();
     }
 
     @Override

@@ -42,10 +42,6 @@ public final class ResumableSession {
         return current.state().isOpenOrIdle();
     }
 
-    boolean isIdle() {
-        return current.state().isIdle();
-    }
-
     /// Holds a session that is not idle, and connects one if need be.
     ///
     /// @throws CapacityException if the node has no room for another session now; a later call tries again

@@ -2,6 +2,7 @@ package io.leasehold.lease.internal.node.grant;
 
 import io.leasehold.lease.NodeReport;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
+import io.leasehold.lease.internal.settings.LeaseEvents;
 import java.util.List;
 import java.util.function.ToLongFunction;
 
@@ -32,7 +33,8 @@ public final class NodeActivity {
 
     void granted(NodeLease lease) {
         grants++;
-        LeaseEvents.granted(node, lease);
+        LeaseEvents.granted(node, lease.id(), lease.session.principal, lease.offset(), lease.lengthBytes(), lease.terms.mode(),
+                lease.terms.unitNanos() * lease.terms.units());
     }
 
     /// The lease was due, and its client had extended it.
@@ -46,7 +48,7 @@ public final class NodeActivity {
             ends++;
         } else {
             expiries++;
-            LeaseEvents.expired(node, lease);
+            LeaseEvents.expired(node, lease.id(), lease.session.principal);
         }
     }
 

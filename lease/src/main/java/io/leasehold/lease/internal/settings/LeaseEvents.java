@@ -1,5 +1,6 @@
-package io.leasehold.lease.internal.node.grant;
+package io.leasehold.lease.internal.settings;
 
+import io.leasehold.lease.LeaseMode;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
 import jdk.jfr.Category;
 import jdk.jfr.DataAmount;
@@ -29,16 +30,16 @@ public final class LeaseEvents {
     }
 
     /// The node has granted a lease.
-    static void granted(int node, NodeLease lease) {
+    public static void granted(int node, long lease, String principal, long offset, long lengthBytes, LeaseMode mode, long termNanos) {
         if (FlightRecorder.isInitialized() && Samples.GRANT.isEnabled()) {
             Grant event = new Grant();
             event.node = node;
-            event.lease = lease.id();
-            event.principal = lease.session.principal;
-            event.offset = lease.offset();
-            event.lengthBytes = lease.lengthBytes();
-            event.mode = lease.terms.mode().name();
-            event.termNanos = lease.terms.unitNanos() * lease.terms.units();
+            event.lease = lease;
+            event.principal = principal;
+            event.offset = offset;
+            event.lengthBytes = lengthBytes;
+            event.mode = mode.name();
+            event.termNanos = termNanos;
             event.commit();
         }
     }
@@ -60,12 +61,12 @@ public final class LeaseEvents {
     }
 
     /// The node has ended a lease at its deadline.
-    static void expired(int node, NodeLease lease) {
+    public static void expired(int node, long lease, String principal) {
         if (FlightRecorder.isInitialized() && Samples.EXPIRE.isEnabled()) {
             Expire event = new Expire();
             event.node = node;
-            event.lease = lease.id();
-            event.principal = lease.session.principal;
+            event.lease = lease;
+            event.principal = principal;
             event.commit();
         }
     }
