@@ -131,7 +131,8 @@ final class ArchitectureTest {
 
     private static Graph<String> uses() {
         MutableGraph<String> uses = GraphBuilder.directed().allowsSelfLoops(true).build();
-        CLASSES.stream().filter(type -> !type.isAssignableTo(Throwable.class)).forEach(type -> type.getDirectDependenciesFromSelf()
+        CLASSES.stream().filter(type -> !type.isAssignableTo(Throwable.class)).forEach(type -> type.getDirectDependenciesFromSelf().stream()
+                .filter(use -> isIn(use.getTargetClass(), "io.leasehold"))
                 .forEach(use -> uses.putEdge(outermost(type), outermost(use.getTargetClass().getBaseComponentType()))));
         return uses;
     }

@@ -1,5 +1,7 @@
 package io.leasehold.structures;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import com.google.common.primitives.Longs;
 import io.leasehold.replication.Ledger;
 import io.leasehold.structures.internal.retry.TimeLimit;
@@ -17,7 +19,7 @@ record ContractRow(String type, Backing backing, String setting, Opening opening
     enum Backing { NODE, CLUSTER, REPLICATED }
 
     interface Opening {
-        /// @param codec for the kinds that take one
+        /// Opens it, with `codec` if its kind takes one.
         Opened open(Leasehold client, String name, Codec<byte[]> codec);
     }
 
@@ -86,7 +88,11 @@ record ContractRow(String type, Backing backing, String setting, Opening opening
             RemoteLock lock = client.lock(name);
             return new Opened(lock::close, () -> {
                 lock.lock();
-                lock.unlock();
+                try {
+                    assertThat(lock.token()).isPositive();
+                } finally {
+                    lock.unlock();
+                }
             });
         }), new ContractRow("arena", backing, "ArenaBuilder.timeout", (client, name, _) -> {
             RemoteArena arena = client.arena().named(name).residentBytes(64 << 10).open();

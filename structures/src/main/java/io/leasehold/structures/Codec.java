@@ -17,15 +17,15 @@ import java.util.function.Function;
 /// @param <T> the values
 public interface Codec<T> {
     /// Strings, as UTF-8.
-    Codec<String> UTF_8 = new StandardCodecs.Utf8();
+    Codec<String> UTF_8 = new StandardCodecs.Utf8("utf-8");
     /// Byte arrays, as they are.
     Codec<byte[]> BYTES = new StandardCodecs.Bytes("bytes");
     /// Integers, 4 bytes little-endian.
-    Codec<Integer> INT = new StandardCodecs.Int32();
+    Codec<Integer> INT = new StandardCodecs.Int32("int");
     /// Long integers, 8 bytes little-endian.
-    Codec<Long> LONG = new StandardCodecs.Int64();
+    Codec<Long> LONG = new StandardCodecs.Int64("long");
     /// UUIDs, 16 bytes.
-    Codec<UUID> UUID_16 = new StandardCodecs.Uuid();
+    Codec<UUID> UUID_16 = new StandardCodecs.Uuid("uuid");
 
     /// A codec for any type, most often a record, from a function that writes its parts and one that reads them in the same
     /// order.

@@ -191,7 +191,7 @@ public final class Leasehold implements AutoCloseable {
 
     /// Destroys what [#list] or [#describe] has found, of any kind.
     ///
-    /// @throws NoSuchNameException if it is gone
+    /// @throws NoSuchNameException if it is gone, unless it is a lock, which a node frees by itself
     public void destroy(StructureInfo structure) {
         if (structure.replicas() > 0) {
             opener.destroy(structure.description.type(), structure.name());
@@ -233,8 +233,9 @@ public final class Leasehold implements AutoCloseable {
         }
         List<AutoCloseable> all = new ArrayList<>();
         locks.values().forEach(lock -> all.add(lock::close));
-        handles.stream().sorted(Comparator.comparing(handle -> !(handle instanceof RemoteQueue))).forEach(all::add);
-        all.add(opener.shares()::close);
+        // A stream of the set itself would fail if another thread opened a handle now.
+        new ArrayList<>(handles).stream().sorted(Comparator.comparing(handle -> !(handle instanceof RemoteQueue))).forEach(all::add);
+        opener.shares().addClosers(all);
         all.addAll(arenas);
         all.add(closeRest::run);
         List<Throwable> failures = new ArrayList<>();

@@ -1,10 +1,12 @@
 package io.leasehold.structures;
 
+import com.google.common.collect.ForwardingMapEntry;
+import com.google.common.collect.Maps;
 import io.leasehold.structures.internal.value.Stored;
 import java.util.Map;
 
 /// An entry as an iterator met it; setting its value writes to the map.
-final class MapEntry<K, V> implements Map.Entry<K, V> {
+final class MapEntry<K, V> extends ForwardingMapEntry<K, V> {
     private final StoredEntries<K, V> source;
     private final Stored<K> key;
     private Stored<V> value;
@@ -28,13 +30,8 @@ final class MapEntry<K, V> implements Map.Entry<K, V> {
     }
 
     @Override
-    public K getKey() {
-        return key.value();
-    }
-
-    @Override
-    public V getValue() {
-        return value.value();
+    protected Map.Entry<K, V> delegate() {
+        return Maps.immutableEntry(key.value(), value.value());
     }
 
     @Override
@@ -42,20 +39,5 @@ final class MapEntry<K, V> implements Map.Entry<K, V> {
         V before = getValue();
         value = source.set(key, newValue);
         return before;
-    }
-
-    @Override
-    public boolean equals(Object other) {
-        return other instanceof Map.Entry<?, ?> entry && getKey().equals(entry.getKey()) && getValue().equals(entry.getValue());
-    }
-
-    @Override
-    public int hashCode() {
-        return getKey().hashCode() ^ getValue().hashCode();
-    }
-
-    @Override
-    public String toString() {
-        return getKey() + "=" + getValue();
     }
 }

@@ -26,7 +26,7 @@ abstract class MapView<E> extends AbstractCollection<E> {
 
     @Override
     public boolean removeAll(Collection<?> unwanted) {
-        return this instanceof Set && size() > unwanted.size() ? StoredEntries.removeEach(unwanted, this::remove)
+        return (this instanceof Set && size() > unwanted.size()) ? StoredEntries.removeEach(unwanted, this::remove)
                 : removeMembers(unwanted, true);
     }
 

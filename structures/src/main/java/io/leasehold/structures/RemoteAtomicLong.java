@@ -1,7 +1,7 @@
 package io.leasehold.structures;
 
 import io.leasehold.lease.Session;
-import io.leasehold.structures.internal.counter.CounterStore;
+import io.leasehold.structures.internal.bytes.Words;
 import io.leasehold.structures.internal.counter.CounterType;
 import io.leasehold.structures.internal.handle.Share;
 import io.leasehold.structures.internal.retry.Pacing;
@@ -19,7 +19,7 @@ import java.util.function.LongUnaryOperator;
 /// not at all. Counters share their names with maps and queues.
 public final class RemoteAtomicLong implements AutoCloseable {
     private final String name;
-    private final Share<CounterStore> store;
+    private final Share<Words> store;
     private final TimeLimit timeout;
     private final Pacing pacing;
 
@@ -52,7 +52,7 @@ public final class RemoteAtomicLong implements AutoCloseable {
 
     /// Returns the value.
     public long get() {
-        return store.get().get();
+        return store.get().readWord(0);
     }
 
     /// Sets the value.
@@ -67,12 +67,12 @@ public final class RemoteAtomicLong implements AutoCloseable {
 
     /// Sets the value to `desired` if it is `expected`, and returns whether it was.
     public boolean compareAndSet(long expected, long desired) {
-        return store.get().compareAndExchange(expected, desired) == expected;
+        return store.get().compareAndSwap(0, expected, desired) == expected;
     }
 
     /// Adds `delta`, and returns the old value.
     public long getAndAdd(long delta) {
-        return store.get().getAndAdd(delta);
+        return store.get().fetchAndAdd(0, delta);
     }
 
     /// Adds `delta`, and returns the new value.
@@ -106,7 +106,7 @@ public final class RemoteAtomicLong implements AutoCloseable {
         RetryBudget budget = timeout.budget(pacing, "an update of counter '" + name + "'");
         long seen = get();
         for (int losses = 0;; losses++) {
-            long found = store.get().compareAndExchange(seen, function.applyAsLong(seen));
+            long found = store.get().compareAndSwap(0, seen, function.applyAsLong(seen));
             if (found == seen) {
                 return seen;
             }

@@ -4,20 +4,15 @@ import com.google.common.collect.Lists;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.Session;
 import io.leasehold.structures.internal.async.AsyncWorkers;
-import io.leasehold.structures.internal.handle.Handle;
 import io.leasehold.structures.internal.handle.Share;
 import io.leasehold.structures.internal.map.Change;
-import io.leasehold.structures.internal.map.DirectMap;
 import io.leasehold.structures.internal.map.HotKeys;
 import io.leasehold.structures.internal.map.MapDriver;
-import io.leasehold.structures.internal.map.MapEngine;
 import io.leasehold.structures.internal.map.MapScan;
 import io.leasehold.structures.internal.map.MapStore;
 import io.leasehold.structures.internal.map.Remapping;
 import io.leasehold.structures.internal.map.layout.MapRoot;
-import io.leasehold.structures.internal.map.state.MapContext;
 import io.leasehold.structures.internal.memory.BulkChange;
-import io.leasehold.structures.internal.memory.Memory;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
@@ -26,13 +21,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.StringJoiner;
 import java.util.concurrent.ConcurrentMap;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.ObjIntConsumer;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -148,12 +143,6 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, AutoClose
         Leasehold.on(session).destroyMap(name);
     }
 
-    /// Opens the map in `memory`, which it will close.
-    static <K, V> RemoteHashMap<K, V> on(Memory memory, String name, Codec<K> keys, Codec<V> values, MapOptions options) {
-        return new RemoteHashMap<>(name, Share.sole(name,
-                new DirectMap<>(Handle.on(name, memory, MapEngine.of(MapContext.open(name, memory, options, keys, values))))));
-    }
-
     /// The name under which the map was opened.
     public String name() {
         return name;
@@ -171,10 +160,6 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, AutoClose
 
     private Change<V> run(String operation, K key, Change<V> change) {
         return store.get().run(operation, key, change);
-    }
-
-    private Remapping<V> run(String operation, K key, Remapping<V> remapping) {
-        return store.get().run(operation, key, remapping);
     }
 
     @Override
@@ -270,7 +255,7 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, AutoClose
     @Override
     public @Nullable V computeIfAbsent(K key, Function<? super K, ? extends @Nullable V> function) {
         Objects.requireNonNull(function, "function");
-        return run("computeIfAbsent", key(key), new Remapping<>(values, null, () -> function.apply(key), lifeNanos)).result();
+        return store.get().run("computeIfAbsent", key(key), new Remapping<>(values, null, () -> function.apply(key), lifeNanos)).result();
     }
 
     @Override
@@ -463,9 +448,7 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, AutoClose
 
     @Override
     public String toString() {
-        StringJoiner text = new StringJoiner(", ", "{", "}");
-        entrySet.forEach(entry -> text.add(entry.toString()));
-        return text.toString();
+        return entrySet.stream().map(Object::toString).collect(Collectors.joining(", ", "{", "}"));
     }
 
     /// Closes this handle: gives back leases and unused memory. The map stays.

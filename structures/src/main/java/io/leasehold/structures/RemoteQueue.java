@@ -6,13 +6,9 @@ import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.Session;
 import io.leasehold.structures.internal.async.AsyncWorkers;
-import io.leasehold.structures.internal.handle.Handle;
 import io.leasehold.structures.internal.handle.Share;
 import io.leasehold.structures.internal.memory.BulkChange;
-import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.queue.Blocking;
-import io.leasehold.structures.internal.queue.DirectQueue;
-import io.leasehold.structures.internal.queue.QueueEngine;
 import io.leasehold.structures.internal.queue.QueueHead;
 import io.leasehold.structures.internal.queue.QueueSearch;
 import io.leasehold.structures.internal.queue.QueueStore;
@@ -129,20 +125,6 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
     /// @throws IllegalArgumentException if `name` is a map, which stays
     public static void destroy(Session session, String name) {
         Leasehold.on(session).destroyQueue(name);
-    }
-
-    /// A queue on `memory`, which it closes.
-    ///
-    /// @param isStrict whether a queue that exists must have been created with `options`
-    static <E> RemoteQueue<E> on(Memory memory, String name, Codec<E> codec, QueueOptions options, boolean isStrict) {
-        try {
-            QueueEngine<E> engine = QueueEngine.open(memory, name, codec, options, AccessPath.ONE_SIDED, isStrict);
-            return new RemoteQueue<>(name, Share.sole(name, new DirectQueue<>(Handle.on(name, memory, engine), options.timeout())), codec,
-                    options);
-        } catch (RuntimeException e) {
-            memory.close();
-            throw e;
-        }
     }
 
     /// Adds an element, or returns `false` if the queue is bounded and full.
@@ -291,10 +273,6 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
 
     Blocking producers() {
         return producers;
-    }
-
-    @Nullable Delivery<E> receiveNow() {
-        return receive(true);
     }
 
     @Nullable Delivery<E> receive(boolean waits) {

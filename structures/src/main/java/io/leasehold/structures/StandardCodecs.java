@@ -14,32 +14,10 @@ final class StandardCodecs {
     private StandardCodecs() {
     }
 
-    record Utf8() implements Codec<String> {
-        @Override
-        public String name() {
-            return "utf-8";
-        }
-
+    record Utf8(String name) implements Codec<String> {
         @Override
         public int encodedBytes(String value) {
-            int bytes = 0;
-            for (int i = 0; i < value.length(); i++) {
-                char c = value.charAt(i);
-                if (c < 0x80) {
-                    bytes++;
-                } else if (c < 0x800) {
-                    bytes += 2;
-                } else if (Character.isHighSurrogate(c) && i + 1 < value.length()
-                        && Character.isLowSurrogate(value.charAt(i + 1))) {
-                    bytes += 4;
-                    i++;
-                } else if (Character.isSurrogate(c)) {
-                    throw new IllegalArgumentException("string has an unpaired surrogate at " + i + ": UTF-8 cannot hold it");
-                } else {
-                    bytes += 3;
-                }
-            }
-            return bytes;
+            return com.google.common.base.Utf8.encodedLength(value);
         }
 
         @Override
@@ -74,12 +52,7 @@ final class StandardCodecs {
         }
     }
 
-    record Int32() implements Codec<Integer> {
-        @Override
-        public String name() {
-            return "int";
-        }
-
+    record Int32(String name) implements Codec<Integer> {
         @Override
         public int encodedBytes(Integer value) {
             return Integer.BYTES;
@@ -96,12 +69,7 @@ final class StandardCodecs {
         }
     }
 
-    record Int64() implements Codec<Long> {
-        @Override
-        public String name() {
-            return "long";
-        }
-
+    record Int64(String name) implements Codec<Long> {
         @Override
         public int encodedBytes(Long value) {
             return Long.BYTES;
@@ -118,12 +86,7 @@ final class StandardCodecs {
         }
     }
 
-    record Uuid() implements Codec<UUID> {
-        @Override
-        public String name() {
-            return "uuid";
-        }
-
+    record Uuid(String name) implements Codec<UUID> {
         @Override
         public int encodedBytes(UUID value) {
             return 2 * Long.BYTES;

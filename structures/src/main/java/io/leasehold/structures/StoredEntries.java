@@ -1,5 +1,6 @@
 package io.leasehold.structures;
 
+import com.google.common.collect.Iterables;
 import io.leasehold.structures.internal.handle.Share;
 import io.leasehold.structures.internal.map.Change;
 import io.leasehold.structures.internal.map.MapScan;
@@ -109,22 +110,13 @@ final class StoredEntries<K, V> implements Iterable<MapEntry<K, V>> {
 
     boolean containsValue(Object value) {
         Predicate<Stored<V>> isEqual = values.to(value);
-        return any(entry -> isEqual.test(entry.storedValue()));
+        return Iterables.any(this, entry -> isEqual.test(entry.storedValue()));
     }
 
     /// Removes one entry whose value matches `value`.
     boolean removeValue(Object value) {
         Predicate<Stored<V>> isEqual = values.to(value);
-        return any(entry -> isEqual.test(entry.storedValue()) && removeUnchanged(entry));
-    }
-
-    private boolean any(Predicate<MapEntry<K, V>> test) {
-        for (MapEntry<K, V> entry : this) {
-            if (test.test(entry)) {
-                return true;
-            }
-        }
-        return false;
+        return Iterables.any(this, entry -> isEqual.test(entry.storedValue()) && removeUnchanged(entry));
     }
 
     /// Removes the entries that `filter` accepts, except those whose value another writer changed after the scan read it.

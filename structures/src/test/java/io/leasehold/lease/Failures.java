@@ -7,7 +7,7 @@ public final class Failures {
 
     /// What a session throws when the connection breaks around an atomic.
     public static OutcomeUnknownException outcomeUnknown() {
-        return new OutcomeUnknownException("simulated: the connection broke");
+        return new OutcomeUnknownException("simulated: the connection broke", null);
     }
 
     /// What a session throws when the node cannot be asked.

@@ -46,7 +46,7 @@ final class BlockLeasesTest {
     }
 
     private <V> RemoteHashMap<Long, V> open(Session session, LeaseTerms terms, Codec<V> values) {
-        return RemoteHashMap.on(Memories.on(session, session.openHeap("map", MapRoot.bytes(OPTIONS.maxDepth())), Protection.BLOCK,
+        return OnMemory.map(Memories.on(session, session.openHeap("map", MapRoot.bytes(OPTIONS.maxDepth())), Protection.BLOCK,
                 terms, new SystemSources(() -> System.nanoTime() + aheadNanos.get(), SystemSources.PACING.random())), "map", Codec.LONG,
                 values, OPTIONS);
     }

@@ -33,7 +33,7 @@ final class CancellationTest {
 
     private RemoteQueue<Integer> queue(boolean isAcknowledged) {
         QueueOptions options = QueueOptions.unbounded();
-        return RemoteQueue.on(memory, "queue", Codec.INT, isAcknowledged ? options.acknowledged(Duration.ofHours(1)) : options, true);
+        return OnMemory.queue(memory, "queue", Codec.INT, isAcknowledged ? options.acknowledged(Duration.ofHours(1)) : options, true);
     }
 
     /// Starts an operation and holds up its first request until [#respond()].
@@ -99,7 +99,7 @@ final class CancellationTest {
 
     @Test
     void aMapReadInFlightCanBeCancelledButAWriteCannot() {
-        try (var map = RemoteHashMap.on(memory, "map", Codec.INT, Codec.INT, MapWorld.OPTIONS)) {
+        try (var map = OnMemory.map(memory, "map", Codec.INT, Codec.INT, MapWorld.OPTIONS)) {
             assertThat(inFlight(() -> map.async().get(1)).cancel(true)).isTrue();
             CompletableFuture<Integer> put = inFlight(() -> map.async().put(1, 2));
             assertThat(put.cancel(true)).isFalse();

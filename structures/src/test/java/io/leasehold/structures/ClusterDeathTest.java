@@ -108,7 +108,7 @@ final class ClusterDeathTest {
     /// A map that reports each failure at once. A handle would wait for the dead node, which [ReconnectingTest] checks.
     private static RemoteHashMap<Long, String> mapWithoutRetries(Session session) {
         map(session).close();
-        return RemoteHashMap.on(memory(session, "m", LeaseTerms.DEFAULT), "m", Codec.LONG, Codec.UTF_8, MAP);
+        return OnMemory.map(memory(session, "m", LeaseTerms.DEFAULT), "m", Codec.LONG, Codec.UTF_8, MAP);
     }
 
     private static Memory memory(Session session, String name, LeaseTerms terms) {
@@ -208,7 +208,7 @@ final class ClusterDeathTest {
     void aQueueFailsWhereItsSegmentIsLost_andCanBeMadeAnew() throws Exception {
         QueueOptions options = QueueOptions.unbounded().withSlotsPerSegment(32).withTimeout(NEVER);
         try (Session session = session(); RemoteQueue<Long> producer = RemoteQueue.open(session, "q", Codec.LONG, options);
-                RemoteQueue<Long> queue = RemoteQueue.on(memory(session, "q", LeaseTerms.PASSING), "q", Codec.LONG, options, true)) {
+                RemoteQueue<Long> queue = OnMemory.queue(memory(session, "q", LeaseTerms.PASSING), "q", Codec.LONG, options, true)) {
             for (long i = 0; i < 600; i++) {
                 producer.add(i);
             }

@@ -91,8 +91,8 @@ final class DestroyedStructuresTest {
     void nothingOfAQueueReachesItsSuccessor(int nodes, Link link, Protection protection) {
         QueueOptions options = QueueOptions.unbounded().withProtection(protection).withSlotsPerSegment(16).acknowledged(LONG);
         List<Function<RemoteQueue<Integer>, ThrowingCallable>> uses = List.of(queue -> () -> queue.put(7), queue -> queue::take,
-                queue -> queue::peek, queue -> queue::size, queue -> queue::clear, queue -> queue.receiveNow()::acknowledge,
-                queue -> queue.receiveNow()::release, queue -> queue.receiveNow()::renew, queue -> begun(queue.iterator())::remove,
+                queue -> queue::peek, queue -> queue::size, queue -> queue::clear, queue -> queue.receive(true)::acknowledge,
+                queue -> queue.receive(true)::release, queue -> queue.receive(true)::renew, queue -> begun(queue.iterator())::remove,
                 queue -> rest(begun(queue.iterator())));
         List<Integer> elements = IntStream.range(0, 100).boxed().toList();
         try (Deployment deployment = new Deployment(nodes, link)) {

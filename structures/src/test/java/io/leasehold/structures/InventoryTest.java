@@ -45,7 +45,6 @@ final class InventoryTest {
             client.queue("d", Codec.LONG).open().add(1L);
             client.session().openOrCreate("e", 128);
             assertThat(client.lock("f").tryLock()).isTrue();
-            client.lock("f").unlock();
             client.session().openHeap("g", 64);
 
             Leasehold reader = Leasehold.on(deployment.connect(Deployment.READER));
@@ -63,7 +62,12 @@ final class InventoryTest {
             for (StructureInfo one : all) {
                 client.destroy(one);
                 assertThat(client.describe(one.name())).isEmpty();
-                assertThatThrownBy(() -> client.destroy(one)).isInstanceOf(NoSuchNameException.class);
+                if (one.kind() == Kind.LOCK) {
+                    // A lock may go by itself at any time.
+                    client.destroy(one);
+                } else {
+                    assertThatThrownBy(() -> client.destroy(one)).isInstanceOf(NoSuchNameException.class);
+                }
             }
             assertThat(client.list()).isEmpty();
         }

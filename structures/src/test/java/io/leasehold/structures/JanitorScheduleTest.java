@@ -119,7 +119,7 @@ final class JanitorScheduleTest {
     void aWriterThatClosesBeforeItsFirstRoundTellsTheOthers() {
         fillAndIdle(500);
         MapOptions options = MapWorld.OPTIONS.withJanitorPause(Duration.ofDays(1));
-        try (var leaving = RemoteHashMap.on(world.client(), "world", Codec.UTF_8, Codec.UTF_8, options)) {
+        try (var leaving = OnMemory.map(world.client(), "world", Codec.UTF_8, Codec.UTF_8, options)) {
             leaving.put("key 3", "goes", LIFE);
         }
         tick(JanitorSchedule.TICKS_PER_CHECK_MAX);

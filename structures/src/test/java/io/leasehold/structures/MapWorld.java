@@ -49,7 +49,7 @@ final class MapWorld implements AutoCloseable {
     }
 
     RemoteHashMap<String, String> open(Memory memory) {
-        return RemoteHashMap.on(memory, "world", Codec.UTF_8, Codec.UTF_8, options);
+        return OnMemory.map(memory, "world", Codec.UTF_8, Codec.UTF_8, options);
     }
 
     RemoteHashMap<String, String> open() {

@@ -50,7 +50,7 @@ public final class PublishedFaultsTest {
         P6(MAP, "p6NoEntryFlickersWhileItsSubtableIsSplit", "expected: .value.*but was: null",
                 in("map.Candidates.collect", "isTentative", by("isTentativeOrMoves"))),
         /// Nobody succeeds who has died while he held the lock.
-        P7(MAP, "p7ASplitterThatDiesAtAnyStepHoldsUpNobody", "LeaseConflictException: put of map .* did not end",
+        P7(MAP, "p7ASplitterThatDiesAtAnyStepHoldsUpNobody", "LeaseConflictException: put of map .* gave up .* retries",
                 in("map.resize.Resizer.finish", "settle", SKIPPED)),
         /// A word comes back with its block.
         P8(MAP, "p8AStaleSwapFailsWhenTheBlockIsBackInTheSlot", "to be false but was true",

@@ -42,7 +42,7 @@ final class QueueAcknowledgedTest {
     }
 
     private Delivery<Long> received(RemoteQueue<Long> queue, long expected) {
-        Delivery<Long> delivery = queue.receiveNow();
+        Delivery<Long> delivery = queue.receive(true);
         assertThat(delivery).isNotNull();
         assertThat(delivery.value()).isEqualTo(expected);
         return delivery;
@@ -59,8 +59,8 @@ final class QueueAcknowledgedTest {
         assertThat(first.release()).isFalse();
         received(other, 2).acknowledge();
         pass(VISIBILITY.multipliedBy(3));
-        assertThat(one.receiveNow()).isNull();
-        assertThat(other.receiveNow()).isNull();
+        assertThat(one.receive(true)).isNull();
+        assertThat(other.receive(true)).isNull();
     }
 
     @Test
@@ -74,7 +74,7 @@ final class QueueAcknowledgedTest {
         received(other, 2);
         received(other, 1);
         Delivery<Long> third = received(one, 3);
-        assertThat(other.receiveNow()).isNull();
+        assertThat(other.receive(true)).isNull();
         third.release();
         assertThat(other.poll()).isEqualTo(3L);
     }
@@ -96,11 +96,11 @@ final class QueueAcknowledgedTest {
     void whatASilentConsumerHoldsGoesToAnother() {
         one.add(1L);
         Delivery<Long> held = received(one, 1);
-        assertThat(other.receiveNow()).isNull();
+        assertThat(other.receive(true)).isNull();
         pass(VISIBILITY.dividedBy(2));
-        assertThat(other.receiveNow()).as("seen for the first time").isNull();
+        assertThat(other.receive(true)).as("seen for the first time").isNull();
         pass(VISIBILITY.dividedBy(2));
-        assertThat(other.receiveNow()).as("not seen long enough").isNull();
+        assertThat(other.receive(true)).as("not seen long enough").isNull();
         pass(VISIBILITY);
         Delivery<Long> again = received(other, 1);
         assertThat(held.acknowledge()).as("by the one who was silent").isFalse();
@@ -113,7 +113,7 @@ final class QueueAcknowledgedTest {
         Delivery<Long> held = received(one, 1);
         for (int i = 0; i < 20; i++) {
             pass(VISIBILITY.dividedBy(2));
-            assertThat(other.receiveNow()).isNull();
+            assertThat(other.receive(true)).isNull();
             assertThat(held.renew()).isTrue();
         }
         assertThat(held.acknowledge()).isTrue();
@@ -127,13 +127,13 @@ final class QueueAcknowledgedTest {
         assertThat(all.get(0).acknowledge()).isTrue();
         assertThat(all.get(2).acknowledge()).isTrue();
         pass(VISIBILITY.dividedBy(2));
-        assertThat(other.receiveNow()).as("seen for the first time").isNull();
+        assertThat(other.receive(true)).as("seen for the first time").isNull();
         pass(VISIBILITY.multipliedBy(2));
         Delivery<Long> second = received(other, 2);
         assertThat(all.get(1).acknowledge()).as("by the one who was silent").isFalse();
         assertThat(received(other, 4).acknowledge()).isTrue();
         assertThat(second.acknowledge()).isTrue();
-        assertThat(other.receiveNow()).isNull();
+        assertThat(other.receive(true)).isNull();
     }
 
     /// A consumer that dies at any step has either claimed the element, which comes back, or left it.
@@ -150,14 +150,14 @@ final class QueueAcknowledgedTest {
                 }
             });
             try {
-                dead.queue.receiveNow();
+                dead.queue.receive(true);
             } catch (Schedule.Killed expected) {
                 // Comes back, or has never been gone.
             }
             List<Long> seen = new ArrayList<>();
             for (int i = 0; i < 10 && seen.isEmpty(); i++) {
                 pass(VISIBILITY.dividedBy(2));
-                Delivery<Long> delivery = one.receiveNow();
+                Delivery<Long> delivery = one.receive(true);
                 if (delivery != null && delivery.acknowledge()) {
                     seen.add(delivery.value());
                 }
@@ -176,7 +176,7 @@ final class QueueAcknowledgedTest {
         long full = load.node.allocatedBytes();
         held.forEach(delivery -> assertThat(delivery.acknowledge()).isTrue());
         pass(VISIBILITY);
-        assertThat(one.receiveNow()).isNull();
+        assertThat(one.receive(true)).isNull();
         assertThat(load.node.allocatedBytes()).isLessThan(full / 5);
     }
 
@@ -247,7 +247,7 @@ final class QueueAcknowledgedTest {
     private static void consumeOne(QueueWorkload load, RemoteQueue<Long> queue, @Nullable Random choices,
             List<Receipt> receipts) {
         long invoked = load.schedule.nanos();
-        Delivery<Long> delivery = queue.receiveNow();
+        Delivery<Long> delivery = queue.receive(true);
         if (delivery == null) {
             return;
         }

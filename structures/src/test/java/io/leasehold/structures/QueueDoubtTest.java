@@ -61,7 +61,7 @@ class QueueDoubtTest {
             new Case("poll", PLAIN, 1, queue -> queue::poll),
             new Case("remove", PLAIN, 3, queue -> () -> queue.remove(2L)),
             new Case("poll, which acknowledges", ACKNOWLEDGED, 2, queue -> queue::poll),
-            new Case("acknowledge", ACKNOWLEDGED, 1, queue -> queue.receiveNow()::acknowledge),
+            new Case("acknowledge", ACKNOWLEDGED, 1, queue -> queue.receive(true)::acknowledge),
             new Case("remove, with acknowledgement", ACKNOWLEDGED, 1, queue -> () -> queue.remove(2L)));
 
     static Stream<Arguments> cases() {
@@ -71,7 +71,7 @@ class QueueDoubtTest {
     @ParameterizedTest
     @MethodSource("cases")
     void anOperationInDoubtSaysSo_whateverKeepsItFromFindingOut(Case each, RuntimeException obstacle) {
-        try (RemoteQueue<Long> queue = RemoteQueue.on(memory, "queue", Codec.LONG, each.options, true)) {
+        try (RemoteQueue<Long> queue = OnMemory.queue(memory, "queue", Codec.LONG, each.options, true)) {
             queue.addAll(List.of(1L, 2L));
             Runnable operation = each.operation.apply(queue);
             memory.leaveInDoubt(each.swap, () -> simulated.hook((_, _, _) -> {
@@ -99,7 +99,7 @@ class QueueDoubtTest {
     /// The slots behind an element are read with the doorbell that takes it.
     @Test
     void whatWasTakenIsDeliveredThoughTheSessionWasClosedBehindIt() {
-        try (RemoteQueue<Long> queue = RemoteQueue.on(memory, "queue", Codec.LONG, PLAIN, true)) {
+        try (RemoteQueue<Long> queue = OnMemory.queue(memory, "queue", Codec.LONG, PLAIN, true)) {
             queue.addAll(List.of(1L, 2L));
             failAfterSwap(new IllegalStateException("session is closed; another try at the read was not carried out"));
 
@@ -112,7 +112,7 @@ class QueueDoubtTest {
     /// Who knows where the first element is takes it with its first doorbell.
     @Test
     void whoIsGrantedNoLeaseToTakeWithIsToldWhy() {
-        try (RemoteQueue<Long> queue = RemoteQueue.on(memory, "queue", Codec.LONG, PLAIN, true)) {
+        try (RemoteQueue<Long> queue = OnMemory.queue(memory, "queue", Codec.LONG, PLAIN, true)) {
             queue.addAll(List.of(1L, 2L));
             assertThat(queue.poll()).isEqualTo(1);
             memory.refuseReads(Failures.nodeUnavailable());
@@ -126,7 +126,7 @@ class QueueDoubtTest {
 
     @Test
     void whoFailsWithSomeElementsPutSaysHowMany() {
-        try (RemoteQueue<Long> queue = RemoteQueue.on(memory, "queue", Codec.LONG, PLAIN, true)) {
+        try (RemoteQueue<Long> queue = OnMemory.queue(memory, "queue", Codec.LONG, PLAIN, true)) {
             failAfterSwap(Failures.nodeUnavailable());
 
             assertThatThrownBy(() -> queue.addAll(List.of(1L, 2L, 3L, 4L, 5L, 6L))).isInstanceOf(OutcomeUnknownException.class)
@@ -139,7 +139,7 @@ class QueueDoubtTest {
 
     @Test
     void whoFailsWithSomeElementsTakenHandsThemOver() {
-        try (RemoteQueue<Long> queue = RemoteQueue.on(memory, "queue", Codec.LONG, PLAIN, true)) {
+        try (RemoteQueue<Long> queue = OnMemory.queue(memory, "queue", Codec.LONG, PLAIN, true)) {
             queue.addAll(List.of(1L, 2L, 3L, 4L, 5L, 6L));
             List<Long> taken = new ArrayList<>();
             failAfterSwap(Failures.nodeUnavailable());

@@ -144,7 +144,7 @@ final class QueueFaultsTest {
     void threadsTakeIntoMemoryOfTheirOwn() throws InterruptedException {
         try (SimulatedNode node = new SimulatedNode(Schedule.free(), 16 << 20, QueueShape.ROOT_BYTES);
                 RemoteQueue<byte[]> queue =
-                        RemoteQueue.on(new SimulatedMemory(node, 1, false), "static", Codec.BYTES, OPTIONS, true)) {
+                        OnMemory.queue(new SimulatedMemory(node, 1, false), "static", Codec.BYTES, OPTIONS, true)) {
             int count = 400;
             queue.addAll(IntStream.range(0, count).mapToObj(i -> filled((byte) i)).toList());
             List<byte[]> taken = Collections.synchronizedList(new ArrayList<>());

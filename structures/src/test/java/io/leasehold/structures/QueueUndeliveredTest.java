@@ -39,7 +39,7 @@ final class QueueUndeliveredTest {
     }
 
     private RemoteQueue<Long> open(QueueOptions options) {
-        RemoteQueue<Long> queue = RemoteQueue.on(new SimulatedMemory(node, 1, false), "undelivered", Codec.LONG, options, true);
+        RemoteQueue<Long> queue = OnMemory.queue(new SimulatedMemory(node, 1, false), "undelivered", Codec.LONG, options, true);
         opened.add(queue);
         return queue;
     }
@@ -77,7 +77,7 @@ final class QueueUndeliveredTest {
         drainToFull(open(ACKNOWLEDGED));
         List<Long> received = new ArrayList<>();
         RemoteQueue<Long> other = open(ACKNOWLEDGED);
-        for (Delivery<Long> delivery = other.receiveNow(); delivery != null; delivery = other.receiveNow()) {
+        for (Delivery<Long> delivery = other.receive(true); delivery != null; delivery = other.receive(true)) {
             assertThat(delivery.acknowledge()).isTrue();
             received.add(delivery.value());
         }
@@ -90,7 +90,7 @@ final class QueueUndeliveredTest {
         RemoteQueue<Long> other = open(ACKNOWLEDGED);
         other.add(1L);
         SimulatedMemory memory = new SimulatedMemory(node, 2, false);
-        RemoteQueue<Long> withdrawing = RemoteQueue.on(memory, "undelivered", Codec.LONG, ACKNOWLEDGED, true);
+        RemoteQueue<Long> withdrawing = OnMemory.queue(memory, "undelivered", Codec.LONG, ACKNOWLEDGED, true);
         opened.add(withdrawing);
         AtomicReference<CompletableFuture<Long>> future = new AtomicReference<>();
         memory.hook((client, verb, address) -> {
@@ -102,7 +102,7 @@ final class QueueUndeliveredTest {
         future.set(withdrawing.async().take());
         AtomicReference<Delivery<Long>> received = new AtomicReference<>();
         Await.until(Duration.ofSeconds(20), "the element", () -> {
-            received.compareAndSet(null, queue.receiveNow());
+            received.compareAndSet(null, queue.receive(true));
             return received.get() != null;
         });
         assertThat(received.get().value()).isEqualTo(1L);
@@ -133,7 +133,7 @@ final class QueueUndeliveredTest {
         RemoteQueue<Long> queue = open(ACKNOWLEDGED);
         queue.addAll(ALL);
         long full = node.allocatedBytes();
-        Delivery<Long> slow = queue.receiveNow();
+        Delivery<Long> slow = queue.receive(true);
         queue.clear();
         assertThat(node.allocatedBytes()).isEqualTo(full);
 

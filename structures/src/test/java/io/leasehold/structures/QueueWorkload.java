@@ -62,7 +62,7 @@ final class QueueWorkload implements AutoCloseable {
     /// A session of its own.
     RemoteQueue<Long> open() {
         SimulatedMemory memory = new SimulatedMemory(node, random.nextLong(), true);
-        RemoteQueue<Long> queue = RemoteQueue.on(memory, "workload", Codec.LONG, options, true);
+        RemoteQueue<Long> queue = OnMemory.queue(memory, "workload", Codec.LONG, options, true);
         memories.add(memory);
         queues.add(queue);
         return queue;

@@ -30,7 +30,7 @@ final class RealValuesTest {
     }
 
     private static <K, V> RemoteHashMap<K, V> map(Codec<K> keys, Codec<V> values) {
-        return RemoteHashMap.on(SimulatedMemory.alone(MapRoot.bytes(8)), "values", keys, values, MapWorld.OPTIONS);
+        return OnMemory.map(SimulatedMemory.alone(MapRoot.bytes(8)), "values", keys, values, MapWorld.OPTIONS);
     }
 
     static Stream<Consumer<Map<Object, Object>>> removals() {
@@ -132,7 +132,7 @@ final class RealValuesTest {
 
     @Test
     void queuesFindArraysByContent() {
-        try (var queue = RemoteQueue.on(SimulatedMemory.alone(QueueShape.ROOT_BYTES), "q", Codec.BYTES, QueueOptions.unbounded(), true)) {
+        try (var queue = OnMemory.queue(SimulatedMemory.alone(QueueShape.ROOT_BYTES), "q", Codec.BYTES, QueueOptions.unbounded(), true)) {
             queue.addAll(List.of(new byte[] {1}, new byte[] {2}, new byte[] {1}, new byte[] {3}));
             assertThat(queue.contains(new byte[] {3})).isTrue();
             assertThat(queue.contains(new Object())).isFalse();

@@ -48,7 +48,7 @@ final class RecordedLayoutsTest {
     @Test
     void aRecordedMapIsReadable() {
         try (SimulatedNode node = load(MapRoot.bytes(MAP.maxDepth()), MAP_IMAGE);
-                var map = RemoteHashMap.on(new SimulatedMemory(node, 1, false), "map", Codec.UTF_8, Codec.INT, MAP)) {
+                var map = OnMemory.map(new SimulatedMemory(node, 1, false), "map", Codec.UTF_8, Codec.INT, MAP)) {
             assertThat(map.get("one")).isEqualTo(1);
             assertThat(map.get("two")).isEqualTo(2);
             assertThat(map.size()).isEqualTo(2);
@@ -59,7 +59,7 @@ final class RecordedLayoutsTest {
     @Test
     void aRecordedQueueIsReadable() {
         try (SimulatedNode node = load(QueueShape.ROOT_BYTES, QUEUE_IMAGE);
-                var queue = RemoteQueue.on(new SimulatedMemory(node, 1, false), "queue", Codec.UTF_8, QUEUE, true)) {
+                var queue = OnMemory.queue(new SimulatedMemory(node, 1, false), "queue", Codec.UTF_8, QUEUE, true)) {
             assertThat(List.copyOf(queue)).containsExactly("b", "c");
             assertThat(queue.remainingCapacity()).isEqualTo(7);
         }

@@ -187,7 +187,7 @@ class RemoteHashMapFaultsTest {
 
     /// A client that gives up soon.
     private RemoteHashMap<String, String> hasty() {
-        return RemoteHashMap.on(world.client(), "hasty", Codec.UTF_8, Codec.UTF_8,
+        return OnMemory.map(world.client(), "hasty", Codec.UTF_8, Codec.UTF_8,
                 MapWorld.OPTIONS.withTimeout(Duration.ofMillis(1)));
     }
 

@@ -64,7 +64,7 @@ class RemoteHashMapGuavaTest {
     }
 
     private static TestSuite suite(String name, Memory memory, MapOptions options) {
-        return suite(name, RemoteHashMap.on(memory, "guava", Codec.UTF_8, Codec.UTF_8, options));
+        return suite(name, OnMemory.map(memory, "guava", Codec.UTF_8, Codec.UTF_8, options));
     }
 
     static TestSuite suite(String name, ConcurrentMap<String, String> map) {

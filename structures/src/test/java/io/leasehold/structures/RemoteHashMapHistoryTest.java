@@ -211,7 +211,7 @@ class RemoteHashMapHistoryTest {
             Random random = new Random(seed * 1_000_003 + number);
             RandomMapOperations operations = new RandomMapOperations(history.log(number), random, CLIENTS * 1000L);
             try {
-                RemoteHashMap<Long, Long> map = RemoteHashMap.on(memory, "history", Codec.LONG, Codec.LONG, options);
+                RemoteHashMap<Long, Long> map = OnMemory.map(memory, "history", Codec.LONG, Codec.LONG, options);
                 for (int i = 0; i < OPERATIONS; i++) {
                     long value = number * 1000L + i;
                     if (shrinks && i % SWING == SWING - 1) {
@@ -277,7 +277,7 @@ class RemoteHashMapHistoryTest {
         /// What a new client finds is what the survivors left: nothing is lost, nothing is there twice, the count is right.
         private void checkAtEnd() {
             SimulatedMemory memory = new SimulatedMemory(node, seed, false);
-            RemoteHashMap<Long, Long> map = RemoteHashMap.on(memory, "history", Codec.LONG, Codec.LONG, OPTIONS);
+            RemoteHashMap<Long, Long> map = OnMemory.map(memory, "history", Codec.LONG, Codec.LONG, OPTIONS);
             assertThat(map.getAll(inserted).keySet()).containsExactlyInAnyOrderElementsOf(inserted);
             Map<Long, Long> walked = new HashMap<>();
             map.forEach((key, value) -> assertThat(walked.put(key, value)).as("entry met before: " + key).isNull());

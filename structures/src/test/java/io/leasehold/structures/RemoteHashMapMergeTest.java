@@ -136,7 +136,7 @@ class RemoteHashMapMergeTest {
 
     /// Puts an entry, but not patiently.
     private static boolean tryPut(MapWorld world, String key, String value) {
-        RemoteHashMap<String, String> hasty = RemoteHashMap.on(world.client(), "hasty", Codec.UTF_8, Codec.UTF_8,
+        RemoteHashMap<String, String> hasty = OnMemory.map(world.client(), "hasty", Codec.UTF_8, Codec.UTF_8,
                 MapWorld.OPTIONS.withTimeout(Duration.ofMillis(1)));
         try {
             hasty.put(key, value);

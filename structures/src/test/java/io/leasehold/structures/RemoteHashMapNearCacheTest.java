@@ -42,7 +42,7 @@ class RemoteHashMapNearCacheTest {
     }
 
     private RemoteHashMap<String, String> open(MapOptions options) {
-        return RemoteHashMap.on(memory, "world", Codec.UTF_8, Codec.UTF_8, options);
+        return OnMemory.map(memory, "world", Codec.UTF_8, Codec.UTF_8, options);
     }
 
     private int cost(Runnable operation) {
@@ -189,7 +189,7 @@ class RemoteHashMapNearCacheTest {
     @MethodSource("caches")
     void callersDoNotShareValues(MapOptions options) {
         SimulatedMemory alone = SimulatedMemory.alone(MapRoot.bytes(8));
-        try (RemoteHashMap<byte[], byte[]> map = RemoteHashMap.on(alone, "bytes", Codec.BYTES, Codec.BYTES, options)) {
+        try (RemoteHashMap<byte[], byte[]> map = OnMemory.map(alone, "bytes", Codec.BYTES, Codec.BYTES, options)) {
             map.put(new byte[] {1}, new byte[] {2});
             for (int i = 0; i < 3; i++) {
                 byte[] value = map.get(new byte[] {1});
@@ -242,7 +242,7 @@ class RemoteHashMapNearCacheTest {
     void aReadingThatBeginsDuringAnOwnWriteIsNotKept(MapOptions options) {
         SimulatedMemory simulated = world.client();
         WatchedMemory watched = new WatchedMemory(simulated);
-        RemoteHashMap<String, String> map = RemoteHashMap.on(watched, "world", Codec.UTF_8, Codec.UTF_8, options);
+        RemoteHashMap<String, String> map = OnMemory.map(watched, "world", Codec.UTF_8, Codec.UTF_8, options);
         map.put("key", "old");
         CountDownLatch isAboutToWrite = new CountDownLatch(1);
         CountDownLatch mayWrite = new CountDownLatch(1);
@@ -290,7 +290,7 @@ class RemoteHashMapNearCacheTest {
         Duration staleness = Duration.ofNanos(50_000);
         MapOptions options = PLAIN.withNearCache(NearCache.within(staleness, 100));
         try (SimulatedNode node = new SimulatedNode(schedule, 8 << 20, MapRoot.bytes(PLAIN.maxDepth()))) {
-            RemoteHashMap<Long, Long> writer = RemoteHashMap.on(new SimulatedMemory(node, seed, true), "near", Codec.LONG,
+            RemoteHashMap<Long, Long> writer = OnMemory.map(new SimulatedMemory(node, seed, true), "near", Codec.LONG,
                     Codec.LONG, options);
             // When each value was written, at the latest; the writer's progress in the first.
             List<Long> written = new ArrayList<>();
@@ -317,7 +317,7 @@ class RemoteHashMapNearCacheTest {
             }
             Random random = new Random(seed);
             clients.add(() -> {
-                RemoteHashMap<Long, Long> reader = RemoteHashMap.on(new SimulatedMemory(node, seed + 1, true), "near", Codec.LONG,
+                RemoteHashMap<Long, Long> reader = OnMemory.map(new SimulatedMemory(node, seed + 1, true), "near", Codec.LONG,
                         Codec.LONG, options);
                 for (int n = 0; n < 200; n++) {
                     long asked = schedule.nanos();

@@ -148,7 +148,7 @@ class RemoteHashMapSessionTest {
         MapOptions validated = OPTIONS.withNearCache(NearCache.validated(100));
         try (Session other = Session.connect(node.address(), SessionOptions.defaults());
                 RemoteHashMap<String, Long> writer = RemoteHashMap.open(session, "near", Codec.UTF_8, Codec.LONG, OPTIONS);
-                RemoteHashMap<String, Long> reader = RemoteHashMap.on(Memories.on(other, other.openHeap("near",
+                RemoteHashMap<String, Long> reader = OnMemory.map(Memories.on(other, other.openHeap("near",
                         MapRoot.bytes(OPTIONS.maxDepth())), Protection.STRUCTURE, terms, SystemSources.PACING),
                         "near", Codec.UTF_8, Codec.LONG, validated)) {
             for (long i = 0; i < 8_000; i++) {
@@ -210,6 +210,6 @@ class RemoteHashMapSessionTest {
         RemoteQueue.open(session, "a queue", Codec.LONG).close();
 
         assertThatThrownBy(() -> RemoteHashMap.open(session, "a queue", Codec.LONG, Codec.LONG))
-                .isInstanceOf(IllegalArgumentException.class).hasMessageContaining("'a queue' is no map");
+                .isInstanceOf(IllegalArgumentException.class).hasMessageContaining("'a queue' is a queue, not a map");
     }
 }

@@ -75,7 +75,7 @@ class RemoteHashMapTest {
         private final WatchedMemory memory = new WatchedMemory(world.client());
         private final RemoteHashMap<String, String> watched = world.open(memory);
         private final WatchedMemory uncachedMemory = new WatchedMemory(world.client());
-        private final RemoteHashMap<String, String> uncached = RemoteHashMap.on(uncachedMemory, "uncached", Codec.UTF_8,
+        private final RemoteHashMap<String, String> uncached = OnMemory.map(uncachedMemory, "uncached", Codec.UTF_8,
                 Codec.UTF_8, MapWorld.OPTIONS.withLocationCacheEntries(0));
 
         private int cost(Runnable operation) {
@@ -321,7 +321,7 @@ class RemoteHashMapTest {
     @Test
     void viewsCompareEncodings() {
         SimulatedMemory memory = SimulatedMemory.alone(MapRoot.bytes(MapWorld.OPTIONS.maxDepth()));
-        try (RemoteHashMap<String, byte[]> bytes = RemoteHashMap.on(memory, "bytes", Codec.UTF_8, Codec.BYTES, MapWorld.OPTIONS)) {
+        try (RemoteHashMap<String, byte[]> bytes = OnMemory.map(memory, "bytes", Codec.UTF_8, Codec.BYTES, MapWorld.OPTIONS)) {
             bytes.put("key", new byte[] {1, 2});
 
             assertThat(bytes.containsValue(new byte[] {1, 2})).isTrue();
@@ -347,10 +347,10 @@ class RemoteHashMapTest {
 
     @Test
     void refusesToBeOpenedWithOtherCodecs() {
-        assertThatThrownBy(() -> RemoteHashMap.on(world.client(), "world", Codec.UTF_8, Codec.LONG, MapWorld.OPTIONS))
+        assertThatThrownBy(() -> OnMemory.map(world.client(), "world", Codec.UTF_8, Codec.LONG, MapWorld.OPTIONS))
                 .isInstanceOf(IllegalArgumentException.class).hasMessageContaining("values").hasMessageContaining("'utf-8'")
                 .hasMessageContaining("'long'");
-        assertThatThrownBy(() -> RemoteHashMap.on(world.client(), "world", Codec.BYTES, Codec.UTF_8, MapWorld.OPTIONS))
+        assertThatThrownBy(() -> OnMemory.map(world.client(), "world", Codec.BYTES, Codec.UTF_8, MapWorld.OPTIONS))
                 .isInstanceOf(IllegalArgumentException.class).hasMessageContaining("keys").hasMessageContaining("'bytes'");
     }
 
@@ -358,7 +358,7 @@ class RemoteHashMapTest {
     void keepsTheShapeThatItWasCreatedWith() {
         map.putAll(entries(300));
         MapOptions others = MapWorld.OPTIONS.withGroupsPerSubtable(64).withMaxDepth(2);
-        RemoteHashMap<String, String> other = RemoteHashMap.on(world.client(), "world", Codec.UTF_8, Codec.UTF_8, others);
+        RemoteHashMap<String, String> other = OnMemory.map(world.client(), "world", Codec.UTF_8, Codec.UTF_8, others);
         assertThat(other).isEqualTo(entries(300));
         other.putAll(entries(1000));
         assertThat(map).isEqualTo(entries(1000));
@@ -375,7 +375,7 @@ class RemoteHashMapTest {
     @Test
     void comparesByEncoding() {
         SimulatedMemory alone = SimulatedMemory.alone(MapRoot.bytes(8));
-        try (RemoteHashMap<byte[], byte[]> bytes = RemoteHashMap.on(alone, "bytes", Codec.BYTES, Codec.BYTES, MapWorld.OPTIONS)) {
+        try (RemoteHashMap<byte[], byte[]> bytes = OnMemory.map(alone, "bytes", Codec.BYTES, Codec.BYTES, MapWorld.OPTIONS)) {
             bytes.put(new byte[] {1}, new byte[] {2});
             assertThat(bytes.get(new byte[] {1})).containsExactly(2);
             assertThat(bytes.containsValue(new byte[] {2})).isTrue();
@@ -405,7 +405,7 @@ class RemoteHashMapTest {
         List<Thread> threads = new ArrayList<>();
         // Threads that wait for a descheduled one use up ten simulated seconds in half a real one.
         Supplier<RemoteHashMap<String, String>> patient = () ->
-                RemoteHashMap.on(world.client(), "world", Codec.UTF_8, Codec.UTF_8, MapWorld.OPTIONS.withTimeout(Duration.ofMinutes(30)));
+                OnMemory.map(world.client(), "world", Codec.UTF_8, Codec.UTF_8, MapWorld.OPTIONS.withTimeout(Duration.ofMinutes(30)));
         RemoteHashMap<String, String> shared = patient.get();
         for (int t = 0; t < 4; t++) {
             RemoteHashMap<String, String> own = t % 2 == 0 ? shared : patient.get();

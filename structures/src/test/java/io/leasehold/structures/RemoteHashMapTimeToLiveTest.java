@@ -47,7 +47,7 @@ class RemoteHashMapTimeToLiveTest {
 
     @Test
     void anEntryIsThereUntilItsInstantAndThenAbsentForEveryOperation() {
-        List<RemoteHashMap<String, String>> handles = List.of(map, other, RemoteHashMap.on(world.client(), "world", Codec.UTF_8,
+        List<RemoteHashMap<String, String>> handles = List.of(map, other, OnMemory.map(world.client(), "world", Codec.UTF_8,
                 Codec.UTF_8, OPTIONS.withLocationCacheEntries(0)));
         for (RemoteHashMap<String, String> handle : handles) {
             assertThat(map.put("key", "value", LIFE)).isNull();
@@ -113,7 +113,7 @@ class RemoteHashMapTimeToLiveTest {
 
     @Test
     void theOptionsTimeToLiveHoldsForAllThatIsWrittenWithoutOne() {
-        RemoteHashMap<String, String> living = RemoteHashMap.on(world.client(), "world", Codec.UTF_8, Codec.UTF_8,
+        RemoteHashMap<String, String> living = OnMemory.map(world.client(), "world", Codec.UTF_8, Codec.UTF_8,
                 OPTIONS.withTimeToLive(LIFE));
         living.put("put", "1");
         living.set("set", "1");

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.LeaseExpiredException;
 import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NodeOptions;
@@ -315,10 +316,18 @@ final class RemoteLockTest {
         client.session().openOrCreate("lock/own", 128);
         long ahead = tokenOfOneHold(lockAt(client, "ahead", Duration.ofDays(1)));
         tokenOfOneHold(client.lock("usual"));
-        Await.until(LONG, "the usual lock has gone", () -> client.describe("usual").isEmpty());
+        awaitNames(node, 2);
 
         assertThat(client.list()).map(StructureInfo::name).containsExactly("ahead", "own");
         assertThat(tokenOfOneHold(client.lock("usual"))).isLessThan(ahead);
         assertThat(tokenOfOneHold(client.lock("ahead"))).isGreaterThan(ahead);
+    }
+
+    @Test
+    void aNameThatAClusterHasNoRoomForLeavesNoEntry() {
+        MemoryNode node = own(MemoryNode.start(NODE));
+        Leasehold client = connect("127.0.0.1:" + node.address().port() + "," + start(NODE.withNode(1)));
+        assertThatThrownBy(() -> client.session().openOrCreate("large", 1 << 30)).isInstanceOf(CapacityException.class);
+        awaitNames(node, 0);
     }
 }

@@ -50,7 +50,7 @@ final class RemoteQueueGuavaTest {
     }
 
     static TestSuite suite(String name, Memory memory, QueueOptions options) {
-        return suite(name, RemoteQueue.on(memory, "guava", Codec.UTF_8, options, true));
+        return suite(name, OnMemory.queue(memory, "guava", Codec.UTF_8, options, true));
     }
 
     static TestSuite suite(String name, Queue<String> queue) {

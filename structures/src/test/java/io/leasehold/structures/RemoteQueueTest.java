@@ -38,7 +38,7 @@ final class RemoteQueueTest {
     }
 
     private <E> RemoteQueue<E> open(QueueOptions options, Codec<E> codec) {
-        RemoteQueue<E> queue = RemoteQueue.on(new SimulatedMemory(node, 1, false), "test", codec, options, true);
+        RemoteQueue<E> queue = OnMemory.queue(new SimulatedMemory(node, 1, false), "test", codec, options, true);
         opened.add(queue);
         return queue;
     }
@@ -86,7 +86,7 @@ final class RemoteQueueTest {
     @Test
     void blocksOfASegmentGoBackTogether() {
         WatchedMemory memory = new WatchedMemory(new SimulatedMemory(node, 1, false));
-        RemoteQueue<Integer> queue = RemoteQueue.on(memory, "test", Codec.INT, small().withSlotsPerSegment(64), true);
+        RemoteQueue<Integer> queue = OnMemory.queue(memory, "test", Codec.INT, small().withSlotsPerSegment(64), true);
         opened.add(queue);
         for (int i = 0; i <= 64; i++) {
             queue.add(i);
@@ -135,7 +135,7 @@ final class RemoteQueueTest {
     void aBoundedQueueTakesItsCapacityAndNoMore() {
         for (int capacity : new int[] {1, 3, 4, 5, 11}) {
             SimulatedMemory alone = SimulatedMemory.alone(QueueShape.ROOT_BYTES);
-            RemoteQueue<Integer> queue = RemoteQueue.on(alone, "bounded", Codec.INT, small(capacity), true);
+            RemoteQueue<Integer> queue = OnMemory.queue(alone, "bounded", Codec.INT, small(capacity), true);
             for (int round = 0; round < 10; round++) {
                 for (int i = 0; i < capacity; i++) {
                     assertThat(queue.offer(i)).as("%d of %d", i, capacity).isTrue();
@@ -190,7 +190,7 @@ final class RemoteQueueTest {
         assertThatThrownBy(() -> open(small(7).acknowledged(Duration.ofSeconds(60)))).hasMessageContaining("AT_MOST_ONCE");
         RemoteQueue<Integer> same = open(small(7));
         same.add(1);
-        assertThat(RemoteQueue.on(new SimulatedMemory(node, 2, false), "test", Codec.INT, QueueOptions.unbounded(), false).poll())
+        assertThat(OnMemory.queue(new SimulatedMemory(node, 2, false), "test", Codec.INT, QueueOptions.unbounded(), false).poll())
                 .isEqualTo(1);
     }
 

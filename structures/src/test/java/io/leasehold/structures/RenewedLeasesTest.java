@@ -42,7 +42,7 @@ final class RenewedLeasesTest {
         try (MemoryNode node = MemoryNode.start(NodeOptions.ofMemory(64 << 20));
                 Session session = Session.connect(node.address(), SessionOptions.defaults())) {
             WatchedMemory memory = new WatchedMemory(memory(session, options));
-            try (RemoteHashMap<Long, Long> map = RemoteHashMap.on(memory, "map", Codec.LONG, Codec.LONG, options)) {
+            try (RemoteHashMap<Long, Long> map = OnMemory.map(memory, "map", Codec.LONG, Codec.LONG, options)) {
                 for (long key = 0; key < KEYS; key++) {
                     map.put(key, key);
                 }
@@ -79,7 +79,7 @@ final class RenewedLeasesTest {
         try (MemoryNode node = MemoryNode.start(NodeOptions.ofMemory(64 << 20));
                 Session session = Session.connect(node.address(), SessionOptions.defaults())) {
             WatchedMemory memory = new WatchedMemory(memory(session, options));
-            try (RemoteHashMap<Long, Long> map = RemoteHashMap.on(memory, "map", Codec.LONG, Codec.LONG, options)) {
+            try (RemoteHashMap<Long, Long> map = OnMemory.map(memory, "map", Codec.LONG, Codec.LONG, options)) {
                 List<Long> batch = new ArrayList<>();
                 for (long key = 0; key < KEYS; key++) {
                     map.put(key, key);
@@ -111,7 +111,7 @@ final class RenewedLeasesTest {
         MapOptions options = MapOptions.defaults().withJanitorPause(Duration.ZERO);
         try (MemoryNode node = MemoryNode.start(NodeOptions.ofMemory(64 << 20).withTerms(maxTerm, Duration.ofSeconds(5)));
                 Session session = Session.connect(node.address(), SessionOptions.defaults());
-                RemoteHashMap<Long, Long> map = RemoteHashMap.on(memory(session, options), "map", Codec.LONG, Codec.LONG, options)) {
+                RemoteHashMap<Long, Long> map = OnMemory.map(memory(session, options), "map", Codec.LONG, Codec.LONG, options)) {
             map.put(1L, 1L);
             map.get(1L);
             long before = grants.get();

@@ -46,10 +46,10 @@ final class ShortLeasesTest {
             List<AutoCloseable> open = new ArrayList<>();
             for (int i = 0; i < SESSIONS; i++) {
                 Session session = Session.connect(node.address(), SessionOptions.defaults());
-                RemoteHashMap<String, Long> map = RemoteHashMap.on(
+                RemoteHashMap<String, Long> map = OnMemory.map(
                         memory(session, "map", MapRoot.bytes(HammerClient.MAP.maxDepth()), protection, OF_MAP), "map",
                         Codec.UTF_8, Codec.LONG, HammerClient.MAP);
-                RemoteQueue<Long> queue = RemoteQueue.on(memory(session, "queue", QueueShape.ROOT_BYTES, protection, OF_QUEUE),
+                RemoteQueue<Long> queue = OnMemory.queue(memory(session, "queue", QueueShape.ROOT_BYTES, protection, OF_QUEUE),
                         "queue", Codec.LONG, HammerClient.QUEUE, true);
                 clients.add(new HammerClient(map, queue, seed));
                 open.addAll(List.of(queue, map, session));

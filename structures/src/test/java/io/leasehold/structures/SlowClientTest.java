@@ -23,7 +23,7 @@ final class SlowClientTest {
         try (Deployment deployment = new Deployment(1, Link.LOCAL)) {
             Memory memory = Memories.open(deployment.connect(Deployment.WRITER), "map", MapRoot.bytes(2), Protection.STRUCTURE,
                     new LeaseTerms(TERM, TERM, TERM, TERM.multipliedBy(100), true));
-            try (var map = RemoteHashMap.on(memory, "map", Codec.INT, Codec.INT, options)) {
+            try (var map = OnMemory.map(memory, "map", Codec.INT, Codec.INT, options)) {
                 map.put(1, 1);
 
                 int result = map.compute(1, (_, value) -> {

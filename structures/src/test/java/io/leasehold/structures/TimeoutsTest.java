@@ -54,7 +54,7 @@ final class TimeoutsTest {
     @Test
     void negativeTimeoutsDoNotWait() throws InterruptedException {
         Duration shortest = Duration.ofSeconds(Long.MIN_VALUE);
-        try (var queue = RemoteQueue.on(SimulatedMemory.alone(QueueShape.ROOT_BYTES), "queue", Codec.INT, ACKNOWLEDGED, true)) {
+        try (var queue = OnMemory.queue(SimulatedMemory.alone(QueueShape.ROOT_BYTES), "queue", Codec.INT, ACKNOWLEDGED, true)) {
             assertThat(queue.receive(shortest)).isNull();
             assertThat(queue.poll(Long.MIN_VALUE, TimeUnit.DAYS)).isNull();
             assertThat(queue.drainTo(new ArrayList<>(), 1, shortest)).isZero();
@@ -88,8 +88,8 @@ final class TimeoutsTest {
     void aClientThatNeverCatchesUpWithTheHeadTimesOut(Consumer<RemoteQueue<Integer>> read) {
         try (SimulatedNode node = new SimulatedNode(Schedule.free(), 16 << 20, QueueShape.ROOT_BYTES)) {
             SimulatedMemory slow = new SimulatedMemory(node, 1, false);
-            try (var queue = RemoteQueue.on(slow, "queue", Codec.INT, QueueOptions.unbounded(), true);
-                    var rival = RemoteQueue.on(new SimulatedMemory(node, 2, false), "queue", Codec.INT, QueueOptions.unbounded(), true)) {
+            try (var queue = OnMemory.queue(slow, "queue", Codec.INT, QueueOptions.unbounded(), true);
+                    var rival = OnMemory.queue(new SimulatedMemory(node, 2, false), "queue", Codec.INT, QueueOptions.unbounded(), true)) {
                 AtomicInteger seconds = new AtomicInteger();
                 MapWorld.always(slow, () -> {
                     rival.add(seconds.incrementAndGet());

@@ -23,7 +23,7 @@ public final class Progress {
         reportedNanos = clock.getAsLong();
     }
 
-    void count(Item item) {
+    public void count(Item item) {
         if (item instanceof Item.Structure structure) {
             current = structure.toString();
             structures++;

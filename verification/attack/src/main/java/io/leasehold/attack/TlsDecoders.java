@@ -8,6 +8,7 @@ import com.google.common.primitives.Bytes;
 import io.leasehold.rdma.Tls;
 import io.leasehold.rdma.internal.tls.Handshake;
 import io.leasehold.rdma.internal.tls.Pem;
+import io.leasehold.rdma.internal.tls.Principals;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -77,7 +78,7 @@ final class TlsDecoders {
     private static void certificates(Path file) {
         for (X509Certificate certificate : Pem.certificates(file)) {
             try {
-                promise(Tls.isPrincipal(Handshake.commonName(certificate)), "a common name is a principal");
+                promise(Tls.isPrincipal(Principals.commonName(certificate)), "a common name is a principal");
             } catch (SSLException _) {
                 // It stands for nobody.
             }

@@ -1,11 +1,14 @@
 package io.leasehold.structures.internal.async;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.structures.internal.async.OperationFuture.Kind;
 import io.leasehold.structures.internal.retry.Deadline;
 import io.leasehold.structures.internal.retry.Pacing;
 import io.leasehold.structures.internal.retry.TimeLimit;
+import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -32,7 +35,7 @@ public final class AsyncWorkers implements AutoCloseable {
     private static final long WAIT_NANOS_MIN = 20_000;
     private static final long WAIT_NANOS_MAX = 2_000_000;
     private static final long SPIN_NANOS_MAX = 300_000;
-    /// The timer keeps a handle for no longer after its last operation, whatever the timeout is.
+    /// The timer keeps a handle for no longer after its last operation, and closing waits no longer for callbacks.
     private static final long WATCH_NANOS = 1_000_000_000;
     private static final ThreadFactory THREADS = Threads.virtual("leasehold-async").factory();
 
@@ -132,9 +135,14 @@ public final class AsyncWorkers implements AutoCloseable {
     }
 
     private synchronized void failOverdue() {
-        while (!queued.isEmpty() && queued.getFirst().deadline.isOver()) {
+        for (int left = queued.size(); left > 0 && queued.getFirst().deadline.isOver(); left--) {
             Queued late = queued.remove();
-            late.operation.failUnlessOnThread(() -> late.deadline.unavailable("it has waited for the handle's other operations", null));
+            if (clock.getAsLong() - late.operation.begin < late.operation.timeoutNanos) {
+                // Its caller has asked to wait for longer, as with a take.
+                queued.add(new Queued(late.operation, deadlines.get()));
+            } else {
+                late.operation.failUnlessOnThread(() -> late.deadline.unavailable("it has waited for the handle's other operations", null));
+            }
         }
         isWatched = !queued.isEmpty();
         if (isWatched) {
@@ -142,11 +150,13 @@ public final class AsyncWorkers implements AutoCloseable {
         }
     }
 
-    /// Lets operations that are on a thread end by themselves; fails all others.
+    /// Lets operations that are on a thread end by themselves; fails all others, and gives their callbacks a second.
     @Override
     public void close() {
         isClosed = true;
-        pending.stream().map(operation -> operation.failUnlessOnThread(this::closed)).toList().forEach(CompletableFuture::join);
+        long endNanos = clock.getAsLong() + WATCH_NANOS;
+        pending.stream().flatMap(operation -> operation.failUnlessOnThread(this::closed).stream()).toList()
+                .forEach(thread -> Uninterruptibles.joinUninterruptibly(thread, Duration.ofNanos(endNanos - clock.getAsLong())));
     }
 
     private RuntimeException closed() {
@@ -231,24 +241,17 @@ public final class AsyncWorkers implements AutoCloseable {
             }
             CompletableFuture<?> last = turn;
             if (waiters != null && last != null) {
-                turn = null;
                 last.cancel(false);
                 waiters.leave();
             }
         }
 
-        /// Fails the future on another thread, which runs its callbacks. The result completes before those do.
-        CompletableFuture<?> failUnlessOnThread(Supplier<RuntimeException> failure) {
-            if (!future.beginAttempt()) {
-                return CompletableFuture.completedFuture(null);
-            }
-            // A future runs its latest dependent first.
-            CompletableFuture<?> failed = future.handle((_, _) -> this);
-            THREADS.newThread(() -> {
+        /// Fails the future on the thread that it returns, which also runs the callbacks.
+        Optional<Thread> failUnlessOnThread(Supplier<RuntimeException> failure) {
+            return !future.beginAttempt() ? Optional.empty() : Optional.of(Threads.virtual("leasehold-async").start(() -> {
                 leave();
                 future.fail(failure.get());
-            }).start();
-            return failed;
+            }));
         }
     }
 }

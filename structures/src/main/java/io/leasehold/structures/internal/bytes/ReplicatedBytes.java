@@ -5,8 +5,8 @@ import com.google.common.primitives.Longs;
 import io.leasehold.lease.OutOfBoundsException;
 import io.leasehold.structures.AccessPath;
 import io.leasehold.structures.MapOptions;
-import io.leasehold.structures.internal.handle.Share;
 import io.leasehold.structures.internal.map.ReplicaReader;
+import io.leasehold.structures.internal.memory.LittleEndian;
 import io.leasehold.structures.internal.replicated.ClusterClient;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
 import io.leasehold.structures.internal.replicated.protocol.Edit;
@@ -18,13 +18,11 @@ import io.leasehold.structures.internal.retry.Deadline;
 import io.leasehold.structures.internal.type.HandleSettings;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
-import java.nio.ByteOrder;
 import java.time.Duration;
 import java.util.function.Function;
 
 /// A range of bytes behind a group's log. Thread-safe.
-public final class ReplicatedBytes implements Share.Store {
-    private static final ValueLayout.OfLong WORD = ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
+public final class ReplicatedBytes implements Words {
 
     private final ClusterClient client;
     private final Place place;
@@ -71,9 +69,10 @@ public final class ReplicatedBytes implements Share.Store {
         }, throughLog);
     }
 
+    @Override
     public long readWord(long offset) {
         checkWord(offset);
-        return MemorySegment.ofArray(read(offset, Long.BYTES)).get(WORD, 0);
+        return MemorySegment.ofArray(read(offset, Long.BYTES)).get(LittleEndian.LONG, 0);
     }
 
     public void write(long offset, MemorySegment from) {
@@ -81,11 +80,13 @@ public final class ReplicatedBytes implements Share.Store {
         run("writing ", new Operation.Write(offset, from.toArray(ValueLayout.JAVA_BYTE)));
     }
 
+    @Override
     public long fetchAndAdd(long offset, long addend) {
         checkWord(offset);
         return run("adding to ", new Operation.FetchAdd(offset, addend));
     }
 
+    @Override
     public long compareAndSwap(long offset, long expected, long desired) {
         checkWord(offset);
         return run("swapping in ", new Operation.CompareSwap(offset, expected, desired));

@@ -1,15 +1,14 @@
 package io.leasehold.structures.internal.counter;
 
-import io.leasehold.lease.HeapKind;
 import io.leasehold.lease.OutcomeUnknownException;
+import io.leasehold.structures.internal.bytes.Words;
+import io.leasehold.structures.internal.handle.Calls;
 import io.leasehold.structures.internal.handle.Engine;
 import io.leasehold.structures.internal.memory.Access;
 import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.memory.StaleAccess;
 import io.leasehold.structures.internal.retry.RetryBudget;
 import io.leasehold.structures.internal.retry.TimeLimit;
-import java.lang.foreign.ValueLayout;
-import java.nio.ByteOrder;
 import java.util.function.ToIntFunction;
 
 /// The operations of a counter on one memory. Thread-safe.
@@ -23,7 +22,6 @@ public record CounterEngine(Memory memory, String description, TimeLimit timeout
     public static final int ROOT_BYTES = 128;
 
     private static final int VALUE_OFFSET = Long.BYTES;
-    private static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG.withOrder(ByteOrder.LITTLE_ENDIAN);
 
     /// Opens the counter in `memory`, and creates it with the value 0 if there is none.
     ///
@@ -46,26 +44,38 @@ public record CounterEngine(Memory memory, String description, TimeLimit timeout
         return new CounterEngine(other, description, timeout);
     }
 
-    public long get() {
-        return read(VALUE_OFFSET);
+    /// The words of the root from the value on.
+    record Direct(Calls<CounterEngine> calls) implements Words {
+        @Override
+        public long readWord(long offset) {
+            return calls.call(counter -> counter.read(VALUE_OFFSET + offset));
+        }
+
+        @Override
+        public long fetchAndAdd(long offset, long addend) {
+            return calls.call(counter -> counter.change(access -> access.fetchAndAdd(counter.addressOf(offset), addend)));
+        }
+
+        @Override
+        public long compareAndSwap(long offset, long expected, long desired) {
+            return calls.call(counter -> counter.change(access -> access.compareAndSwap(counter.addressOf(offset), expected, desired)));
+        }
+
+        @Override
+        public void close() {
+            calls.close();
+        }
     }
 
-    public long getAndAdd(long delta) {
-        return change(access -> access.fetchAndAdd(memory.root() + VALUE_OFFSET, delta));
+    private long addressOf(long offset) {
+        return memory.root() + VALUE_OFFSET + offset;
     }
 
-    /// Returns the value that the CAS has found.
-    public long compareAndExchange(long expected, long desired) {
-        return change(access -> access.compareAndSwap(memory.root() + VALUE_OFFSET, expected, desired));
-    }
-
-    private long read(int offset) {
-        RetryBudget budget = budget();
+    private long read(long offset) {
+        RetryBudget budget = timeout.budget(memory, description);
         while (true) {
             try (Access access = memory.access()) {
-                int position = access.read(HeapKind.INDEX, memory.root() + offset, Long.BYTES);
-                access.execute();
-                return access.data(position).get(LONG, 0);
+                return access.readWordNow(memory.root() + offset);
             } catch (StaleAccess | OutcomeUnknownException e) {
                 budget.retry("read", e);
             }
@@ -75,7 +85,7 @@ public record CounterEngine(Memory memory, String description, TimeLimit timeout
     /// Executes one atomic, and returns the word before it. It never repeats one that is in doubt: the word cannot tell.
     private long change(ToIntFunction<Access> atomic) {
         memory.requireWritable();
-        RetryBudget budget = budget();
+        RetryBudget budget = timeout.budget(memory, description);
         while (true) {
             try (Access access = memory.access()) {
                 int position = -1;
@@ -91,9 +101,5 @@ public record CounterEngine(Memory memory, String description, TimeLimit timeout
                 return access.previous(position);
             }
         }
-    }
-
-    private RetryBudget budget() {
-        return timeout.budget(memory, description);
     }
 }

@@ -3,6 +3,7 @@ package io.leasehold.structures.internal.counter;
 import com.google.common.collect.Range;
 import io.leasehold.structures.Protection;
 import io.leasehold.structures.internal.bytes.ReplicatedBytes;
+import io.leasehold.structures.internal.bytes.Words;
 import io.leasehold.structures.internal.handle.Share;
 import io.leasehold.structures.internal.memory.leased.LeaseTerms;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
@@ -19,11 +20,11 @@ public record CounterType(String name, Root root) implements HeapType {
     public static final CounterType TYPE = new CounterType("counter",
             new Root(CounterEngine.FORMAT, Range.singleton((long) CounterEngine.ROOT_BYTES), LeaseTerms.DEFAULT));
 
-    public Share<CounterStore> open(Opener opener, String counter, HandleSettings settings) {
+    public Share<Words> open(Opener opener, String counter, HandleSettings settings) {
         return opener.open(Description.of(this, counter).withCapacity(Long.BYTES), settings, List.of(),
-                (client, found) -> new CounterStore.Replicated(new ReplicatedBytes(client, found, settings)),
-                new Heaps.Use<CounterEngine, CounterStore>(Protection.STRUCTURE, _ -> newRootBytes(),
-                        memory -> CounterEngine.open(memory, counter, settings.timeout()), CounterStore.Direct::new));
+                (client, found) -> new ReplicatedBytes(client, found, settings),
+                new Heaps.Use<CounterEngine, Words>(Protection.STRUCTURE, _ -> newRootBytes(),
+                        memory -> CounterEngine.open(memory, counter, settings.timeout()), CounterEngine.Direct::new));
     }
 
     @Override

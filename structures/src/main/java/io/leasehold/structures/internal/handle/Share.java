@@ -2,6 +2,7 @@ package io.leasehold.structures.internal.handle;
 
 import com.google.common.base.Preconditions;
 import com.google.common.collect.MapMaker;
+import java.util.List;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
@@ -39,9 +40,13 @@ public final class Share<S extends Share.Store> {
             return first;
         }
 
-        /// Closes the stores that dropped handles have left open.
-        public void close() {
-            open.values().stream().filter(one -> one.shares.getAndSet(0) > 0).forEach(one -> one.store.close());
+        /// Adds what closes each store, should dropped handles leave it open.
+        public void addClosers(List<AutoCloseable> closers) {
+            open.values().forEach(one -> closers.add(() -> {
+                if (one.shares.getAndSet(0) > 0) {
+                    one.store.close();
+                }
+            }));
         }
     }
 

@@ -23,7 +23,10 @@ import org.jspecify.annotations.Nullable;
 ///
 /// The first caller polls for a moment. Then all park, and one watch at the node stands in for them. An unreachable node only prolongs
 /// the wait.
-public final class Blocking {
+///
+/// @param backoffs paces the attempts of a caller before it parks; `null` if it parks at once
+/// @param waiters where callers park, also asynchronous ones; `null` if they have to poll
+public record Blocking(LongSupplier clock, @Nullable Supplier<Backoff> backoffs, @Nullable Waiters waiters, long outageNanosMax) {
     /// A watch is renewed after this time, which bounds the harm of one that the node has lost.
     private static final Duration WATCH_MAX = Duration.ofSeconds(20);
     /// Room can also come from a claim that the watched slot does not show.
@@ -32,20 +35,6 @@ public final class Blocking {
     private static final Duration SPREAD_CLAIMS_WATCH_MAX = Duration.ofMillis(100);
     /// Without a watch at the node, one caller polls so often.
     private static final long POLL_NANOS = 1_000_000;
-
-    private final LongSupplier clock;
-    /// Paces the attempts of a caller before it parks; `null` if it parks at once.
-    private final @Nullable Supplier<Backoff> backoffs;
-    /// `null` if callers have to poll.
-    private final @Nullable Waiters waiters;
-    private final long outageNanosMax;
-
-    private Blocking(LongSupplier clock, @Nullable Supplier<Backoff> backoffs, @Nullable Waiters waiters, long outageNanosMax) {
-        this.clock = clock;
-        this.backoffs = backoffs;
-        this.waiters = waiters;
-        this.outageNanosMax = outageNanosMax;
-    }
 
     /// For a queue whose attempts are too costly to poll with.
     static Blocking parking(LongSupplier clock, Supplier<CompletableFuture<?>> watches, long outageNanosMax) {
@@ -81,11 +70,6 @@ public final class Blocking {
         CompletableFuture<Boolean> change = !watched.isEmpty() && queue.memory() instanceof HeapMemory memory
                 ? memory.awaitChange(watched, watchMax) : null;
         return change != null ? change : Waiters.pause(queue.memory().isConnected() ? POLL_NANOS : Waiters.RETRY_NANOS);
-    }
-
-    /// Where asynchronous calls park; `null` if they have to poll.
-    public @Nullable Waiters waiters() {
-        return waiters;
     }
 
     /// Returns `attempt` for one call that may wait `timeoutNanos`: it returns `null` instead of reporting an outage, as long as the

@@ -165,16 +165,18 @@ final class AsyncWorkersTest {
                 await(end);
                 return 0;
             })).limit(AsyncWorkers.THREADS_MAX).toList();
+            CompletableFuture<Integer> patient = workers.attempt(() -> 7, Long.MAX_VALUE, null, _ -> { });
             assertThatThrownBy(workers.run(runs::incrementAndGet)::join).hasCauseInstanceOf(NodeUnavailableException.class)
                     .hasMessageContainingAll("no effect", "its.timeout", "other operations");
             end.countDown();
             busy.forEach(CompletableFuture::join);
+            assertThat(patient.join()).isEqualTo(7);
             assertThat(workers.run(runs::incrementAndGet).join()).isOne();
         }
     }
 
     @Test
-    void closeDoesNotWaitForCallbacks() {
+    void aCallbackThatBlocksDoesNotHangClose() {
         CountDownLatch end = new CountDownLatch(1);
         AsyncWorkers workers = workers();
         Waiters waiters = new Waiters(CompletableFuture::new);
@@ -182,7 +184,7 @@ final class AsyncWorkersTest {
         waiting.whenComplete((_, _) -> await(end));
         Await.until(Duration.ofSeconds(20), "it waits", () -> !waiters.isEmpty());
         workers.close();
-        assertThat(waiting).isCompletedExceptionally();
+        Await.until(Duration.ofSeconds(20), "it has failed", waiting::isCompletedExceptionally);
         end.countDown();
     }
 }

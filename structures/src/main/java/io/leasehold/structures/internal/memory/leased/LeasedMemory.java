@@ -105,6 +105,10 @@ public final class LeasedMemory implements HeapMemory {
         return address & OFFSET_MASK;
     }
 
+    Session session() {
+        return session;
+    }
+
     /// What [#readLease] is to be told of the time. Without protection there is none that ends.
     long leaseNanos() {
         return protection == Protection.NONE ? 0 : clock.getAsLong();

@@ -1,0 +1,36 @@
+package io.leasehold.structures;
+
+import io.leasehold.structures.internal.handle.Handle;
+import io.leasehold.structures.internal.handle.Share;
+import io.leasehold.structures.internal.map.DirectMap;
+import io.leasehold.structures.internal.map.MapEngine;
+import io.leasehold.structures.internal.map.state.MapContext;
+import io.leasehold.structures.internal.memory.Memory;
+import io.leasehold.structures.internal.queue.DirectQueue;
+import io.leasehold.structures.internal.queue.QueueEngine;
+
+/// Opens structures on a given memory, without a session.
+final class OnMemory {
+    private OnMemory() {
+    }
+
+    /// Opens the map in `memory`, which it will close.
+    static <K, V> RemoteHashMap<K, V> map(Memory memory, String name, Codec<K> keys, Codec<V> values, MapOptions options) {
+        return new RemoteHashMap<>(name, Share.sole(name,
+                new DirectMap<>(Handle.on(name, memory, MapEngine.of(MapContext.open(name, memory, options, keys, values))))));
+    }
+
+    /// A queue on `memory`, which it closes.
+    ///
+    /// @param isStrict whether a queue that exists must have been created with `options`
+    static <E> RemoteQueue<E> queue(Memory memory, String name, Codec<E> codec, QueueOptions options, boolean isStrict) {
+        try {
+            QueueEngine<E> engine = QueueEngine.open(memory, name, codec, options, AccessPath.ONE_SIDED, isStrict);
+            return new RemoteQueue<>(name, Share.sole(name, new DirectQueue<>(Handle.on(name, memory, engine), options.timeout())), codec,
+                    options);
+        } catch (RuntimeException e) {
+            memory.close();
+            throw e;
+        }
+    }
+}
