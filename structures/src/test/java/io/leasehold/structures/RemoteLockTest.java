@@ -23,12 +23,14 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -329,5 +331,25 @@ final class RemoteLockTest {
         Leasehold client = connect("127.0.0.1:" + node.address().port() + "," + start(NODE.withNode(1)));
         assertThatThrownBy(() -> client.session().openOrCreate("large", 1 << 30)).isInstanceOf(CapacityException.class);
         awaitNames(node, 0);
+    }
+
+    @Test
+    void tryLockGetsALockThatTheNodeFreesBetweenTheLookUpAndTheLease() throws Exception {
+        AtomicReference<Relay> toHold = new AtomicReference<>();
+        MemoryNode node = own(MemoryNode.start(NODE.withPolicy((principal, _, _) -> {
+            Optional.ofNullable(principal.equals("late") ? toHold.getAndSet(null) : null).ifPresent(Relay::hold);
+            return true;
+        })));
+        String address = "127.0.0.1:" + node.address().port();
+        RemoteLock held = acquired(connect(address));
+        Relay relay = relayTo(address);
+        RemoteLock late = own(Leasehold.builder().nodes(relay.address()).options(TCP).principal("late").connect()).lock("lock");
+        toHold.set(relay);
+        Future<Boolean> attempt = threads.submit(() -> late.tryLock());
+        Await.until(LONG, "the node has looked the name up", () -> toHold.get() == null);
+        held.unlock();
+        awaitNames(node, 0);
+        relay.restore();
+        assertThat(attempt.get()).isTrue();
     }
 }
