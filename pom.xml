@@ -35,7 +35,7 @@
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
     <!-- Empty, so that -DargLine=... (or a coverage agent) can add JVM flags to the tests. -->
     <argLine/>
-    <!-- The highest JIT level of the test JVMs. Modules that count allocations keep it at 4, for escape analysis. -->
+    <!-- The highest JIT level of the test JVMs. Tests that count allocations keep it at 4, for escape analysis. -->
     <test.jit.level>4</test.jit.level>
     <test.heap.flags/>
     <!-- The test JVMs of a module whose tests often wait, and beside which Maven has no other module to build. -->

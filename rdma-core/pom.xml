@@ -16,8 +16,6 @@
   <properties>
     <!-- The longest tests wait for timeouts, so further JVMs run the others meanwhile. -->
     <forkCount>${test.forks.alone}</forkCount>
-    <!-- Tests count the allocations of optimised code. -->
-    <test.jit.level>4</test.jit.level>
   </properties>
 
   <dependencies>
@@ -69,6 +67,29 @@
         <!-- The tests of the structures run on the fake verbs devices of this module's tests. -->
         <artifactId>maven-jar-plugin</artifactId>
         <executions><execution><goals><goal>test-jar</goal></goals></execution></executions>
+      </plugin>
+      <plugin>
+        <artifactId>maven-surefire-plugin</artifactId>
+        <configuration>
+          <!-- A class that -Dtest names runs in only one of the two executions. -->
+          <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
+        </configuration>
+        <executions>
+          <execution>
+            <id>default-test</id>
+            <configuration><excludedGroups>${test.excluded.tag} | optimised</excludedGroups></configuration>
+          </execution>
+          <execution>
+            <!-- These tests count the allocations of optimised code. -->
+            <id>optimised</id>
+            <goals><goal>test</goal></goals>
+            <configuration>
+              <groups>optimised</groups>
+              <forkCount>2</forkCount>
+              <argLine>@{argLine} -Xmx2g --enable-native-access=ALL-UNNAMED -XX:TieredStopAtLevel=4</argLine>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
     </plugins>
   </build>

@@ -20,6 +20,7 @@ final class FootprintCommandTest {
     }
 
     @Test
+    @Tag("long")
     void entriesAreComparedWithRedis() throws Exception {
         Optional<String> obstacle = Peer.REDIS_JEDIS.obstacle();
         assumeTrue(obstacle.isEmpty(), obstacle::get);

@@ -8,6 +8,7 @@ import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -39,6 +40,7 @@ final class StructuresCommandTest {
     }
 
     @Test
+    @Tag("long")
     void loadingEndsWithTheTime() {
         PrintStream err = System.err;
         ByteArrayOutputStream printed = new ByteArrayOutputStream();

@@ -71,6 +71,8 @@ public final class Jvm {
             command.add("-XX:TieredStopAtLevel=1");
             // So does G1. This flag makes the serial collector the default, and still lets a test choose another.
             command.add("-XX:+NeverActAsServerClassMachine");
+            // A child lives for seconds, much of which goes into loading classes that the long tier verifies.
+            command.addAll(List.of("-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote"));
         }
         command.addAll(options);
         command.addAll(List.of("-cp", classPath, mainClass));

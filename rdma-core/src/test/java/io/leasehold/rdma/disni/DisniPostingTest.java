@@ -30,6 +30,7 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// What DiSNI's requests become in memory, and what is made of completions; offsets as in `verbs.h`, written out.
@@ -362,6 +363,7 @@ class DisniPostingTest {
     }
 
     @Test
+    @Tag("optimised")
     void executingAllocatesNothing() throws IOException {
         fake.lean(true);
         SVCPostSend post = call(request(1, IbvSendWR.IBV_WR_RDMA_WRITE, range(0, 8)));

@@ -38,6 +38,7 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// What goes to the library and what is made of its answers, on a device that gives every answer one could want.
@@ -486,6 +487,7 @@ final class FakeDeviceTest {
     }
 
     @Test
+    @Tag("optimised")
     void postingAndPollingMakeNoGarbage() {
         fake.lean = true;
         var threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
