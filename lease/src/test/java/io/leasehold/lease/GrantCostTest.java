@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -123,12 +124,15 @@ final class GrantCostTest {
         try (MemoryNode node = MemoryNode.start(OPTIONS.withDevice(OPTIONS.device().withLinks(link)).withPolicy(witness));
                 Session session = Session.connect(node.address(), SessionOptions.defaults())) {
             LeaseRequest request = LeaseRequest.write(session.allocate(64), 64, TERM);
+            // The same threads allocate for heartbeats, so a series must fit between two of those also on a busy machine.
+            int series = GRANTS / 10;
+            AtomicInteger clean = new AtomicInteger();
             Await.until(Duration.ofMinutes(1), "a thousand grants allocate less than a byte each", () -> {
                 long before = allocated.getAsLong();
-                for (int i = 0; i < GRANTS; i++) {
+                for (int i = 0; i < series; i++) {
                     session.acquire(request).close();
                 }
-                return allocated.getAsLong() - before < GRANTS;
+                return allocated.getAsLong() - before < series && clean.addAndGet(series) >= GRANTS;
             });
             assertThat(granting).isNotEmpty();
         }

@@ -74,9 +74,9 @@ final class WindowPool implements AutoCloseable {
             isOpen = false;
         }
 
-        /// A key that differs from that of the last bind.
+        /// A key that differs from that of the last bind, as [RemoteKey#next] gives it but without an allocation.
         int nextKey() {
-            return new RemoteKey(key).next().value();
+            return (key & ~RemoteKey.VARIANT_MASK) | ((key + 1) & RemoteKey.VARIANT_MASK);
         }
 
         /// A bind with `newKey` has completed.
