@@ -97,10 +97,10 @@ public final class AsyncWorkers implements AutoCloseable {
     }
 
     private <T extends @Nullable Object> CompletableFuture<T> submit(Operation<T> operation) {
-        if (count.incrementAndGet() > PENDING_MAX) {
+        if (count.incrementAndGet() > PENDING_MAX || isClosed) {
             count.decrementAndGet();
-            operation.future.fail(
-                    new RejectedExecutionException(name + " has " + PENDING_MAX + " asynchronous operations pending"));
+            operation.future.fail(isClosed ? closed()
+                    : new RejectedExecutionException(name + " has " + PENDING_MAX + " asynchronous operations pending"));
             return operation.future;
         }
         pending.add(operation);
