@@ -37,7 +37,7 @@
     <argLine/>
     <!-- The highest JIT level of the test JVMs. Tests that count allocations keep it at 4, for escape analysis. -->
     <test.jit.level>4</test.jit.level>
-    <test.heap.flags/>
+    <test.jvm.flags/>
     <!-- The test JVMs of a module whose tests often wait, and beside which Maven has no other module to build. -->
     <test.forks.alone>2</test.forks.alone>
     <!-- The JUnit tag whose tests this tier leaves out. -->
@@ -170,7 +170,7 @@
             </includes>
             <!-- Class path: test engines and package-private access need no flags there. -->
             <useModulePath>false</useModulePath>
-            <argLine>@{argLine} -Xmx2g --enable-native-access=ALL-UNNAMED -XX:TieredStopAtLevel=${test.jit.level} ${test.heap.flags}</argLine>
+            <argLine>@{argLine} -Xmx2g --enable-native-access=ALL-UNNAMED -XX:TieredStopAtLevel=${test.jit.level} ${test.jvm.flags}</argLine>
             <excludedGroups>${test.excluded.tag}</excludedGroups>
             <!-- A test that hangs fails the build instead of holding it. -->
             <forkedProcessTimeoutInSeconds>1800</forkedProcessTimeoutInSeconds>
@@ -235,8 +235,9 @@
       <activation><property><name>leasehold.tier</name><value>!long</value></property></activation>
       <properties>
         <test.jit.level>1</test.jit.level>
-        <!-- Without it G1's barriers are dear, and so are a new JVM's page faults. Only Linux has huge pages. The long tier keeps G1. -->
-        <test.heap.flags>-XX:+UseSerialGC -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages</test.heap.flags>
+        <!-- Without it G1's barriers are dear, and so are a new JVM's page faults. Only Linux has huge pages. -->
+        <!-- The long tier keeps G1, and verifies the bytecode. -->
+        <test.jvm.flags>-XX:+UseSerialGC -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</test.jvm.flags>
         <!-- At small counts most of the time goes into timeouts and lease terms, so two JVMs leave the cores idle. -->
         <test.forks.alone>4</test.forks.alone>
         <test.excluded.tag>long</test.excluded.tag>

@@ -102,7 +102,7 @@
         <configuration>
           <!-- Error Prone uses the internals of javac. The run is too short to gain from the optimising JIT compiler. -->
           <argLine>
-            @{argLine} -Xmx2g --enable-native-access=ALL-UNNAMED -XX:TieredStopAtLevel=1 ${test.heap.flags}
+            @{argLine} -Xmx2g --enable-native-access=ALL-UNNAMED -XX:TieredStopAtLevel=1 ${test.jvm.flags}
             -Xms1g -XX:ReservedCodeCacheSize=240m
             --add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED
             --add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED

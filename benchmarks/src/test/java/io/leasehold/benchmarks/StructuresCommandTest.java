@@ -18,6 +18,7 @@ final class StructuresCommandTest {
     }
 
     @Test
+    @Tag("long")
     void runsAndLeavesNoProcess(@TempDir Path directory) throws Exception {
         long before = ProcessHandle.current().descendants().count();
         assertThat(bench("structures", "--turn", Tier.of("10", "40"), "--rounds", "1", "--warm-up", "0.1", "--entries", "1000",

@@ -206,6 +206,7 @@ final class KvsClientsTest {
 
     /// The tests of a client in another language, which want a server; those that want TLS are not for this one.
     @Test
+    @Tag("long")
     void pymemcache() throws Exception {
         assumeTrue(Files.exists(PYMEMCACHE) && Files.exists(PYTEST),
                 "python3-pymemcache or python3-pytest is not installed; bin/test does that");

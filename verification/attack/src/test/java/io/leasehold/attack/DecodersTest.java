@@ -8,6 +8,7 @@ import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -39,6 +40,7 @@ final class DecodersTest {
     }
 
     @Test
+    @Tag("long")
     void theFuzzerFindsNothingInAShortRun() {
         var out = new ByteArrayOutputStream();
         FuzzMain fuzz = new FuzzMain(new PrintStream(out, true, StandardCharsets.UTF_8), Tier.of(2_000, FuzzMain.UNLIMITED));

@@ -7,6 +7,7 @@ import io.leasehold.testsupport.Tier;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -15,6 +16,7 @@ final class LincheckTest {
     private static final int PATIENCE_SECONDS = 600;
 
     @Test
+    @Tag("long")
     void shortScenariosAreLinearizable(@TempDir Path folder) throws Exception {
         Path output = folder.resolve("output");
         Jvm jvm = Jvm.of(LincheckRun.class).options("-XX:+EnableDynamicAgentLoading", "--sun-misc-unsafe-memory-access=allow");

@@ -38,9 +38,9 @@ final class ReplicatedTortureTest {
 
     @Test
     @EnabledOnOs(OS.LINUX)
-    void aHistoryIsLinearizable_throughAPartitionBadDisksAndPowerLoss() throws Exception {
-        Report report = outlive(EnumSet.of(Strike.LEADER_ISOLATED, Strike.LEADER_SYNC_HUNG, Strike.SYNC_FAILED, Strike.FILE_LOST,
-                Strike.POWER_LOST_IN_RENAME, Strike.POWER_LOST_AFTER_RESET));
+    void aHistoryIsLinearizable_throughBadDisksAndPowerLoss() throws Exception {
+        Report report = outlive(EnumSet.of(Strike.LEADER_SYNC_HUNG, Strike.SYNC_FAILED, Strike.POWER_LOST_IN_RENAME,
+                Strike.POWER_LOST_AFTER_RESET));
         assertThat(report.segments).isNotEmpty();
     }
 

@@ -32,6 +32,7 @@ final class SoakTest {
     }
 
     @Test
+    @Tag("long")
     void handlesOutliveSessions_nothingIsLost_andMemoryComesBack(@TempDir Path directory) throws Exception {
         Tally tally = run(DISTURBANCES, false, directory);
         assertEquals(List.of(), tally.findings(), () -> "seed " + SEED);
