@@ -98,14 +98,15 @@ public final class ResidentEngineTest {
         LongStream.range(0, 2000).forEach(i -> map.put(i % 10, i));
         long loop = loops().getFirst().threadId();
         ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
-        long grantsBefore = node.report().activity().grants();
-        long bytesBefore = threads.getThreadAllocatedBytes(loop);
-
-        LongStream.range(0, 2000).forEach(i -> map.put(i % 10, i));
-
-        // Without the optimising compiler, the JDK's selector boxes the number of the socket, which takes 16 bytes.
-        assertThat((threads.getThreadAllocatedBytes(loop) - bytesBefore) / 2000).isLessThanOrEqualTo(16);
-        assertThat(node.report().activity().grants() - grantsBefore).isLessThan(10);
+        // A series may also meet what happens once, such as the janitor's first call with the classes that it loads.
+        Await.until(Duration.ofSeconds(30), "a series of puts allocates nothing", () -> {
+            long grantsBefore = node.report().activity().grants();
+            long bytesBefore = threads.getThreadAllocatedBytes(loop);
+            LongStream.range(0, 2000).forEach(i -> map.put(i % 10, i));
+            assertThat(node.report().activity().grants() - grantsBefore).isLessThan(10);
+            // Without the optimising compiler, the JDK's selector boxes the number of the socket, which takes 16 bytes.
+            return (threads.getThreadAllocatedBytes(loop) - bytesBefore) / 2000 <= 16;
+        });
     }
 
     private static List<Thread> loops() {
