@@ -47,7 +47,7 @@ public record MapType(String name, Root root) implements HeapType {
 
     @Override
     public Description describe(String map, MemorySegment header) {
-        return Description.of(this, map, MapRoot.codecNames(header).toArray(String[]::new));
+        return Description.of(this, map, MapRoot.codecNames(header).toArray(String[]::new)).withOptions(MapRoot.options(header));
     }
 
     @Override

@@ -80,8 +80,8 @@ public final class ReplicaTable implements AutoCloseable {
         return resident != null && resident.tryUpdate(key, change);
     }
 
-    /// The row of each key, or `null`.
-    List<byte @Nullable []> getAll(List<byte[]> keys) {
+    /// The row of each key, or `null`. Any thread may ask.
+    public List<byte @Nullable []> getAll(List<byte[]> keys) {
         List<Change<byte[]>> gets = keys.stream().map(_ -> Change.get(MapCodecs.ROWS)).toList();
         runAll(keys, gets);
         return Lists.<Change<byte[]>, byte @Nullable []>transform(gets, Change::previous);

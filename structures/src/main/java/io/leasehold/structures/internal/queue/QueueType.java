@@ -21,6 +21,7 @@ import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
@@ -58,7 +59,8 @@ public record QueueType(String name, Root root) implements HeapType {
 
     private Description describe(String queue, QueueShape shape) {
         return new Description(this, queue, List.of(shape.codec()), shape.capacity(),
-                Duration.ofNanos(shape.isAcknowledged() ? shape.visibilityNanos() : 0), List.of());
+                Duration.ofNanos(shape.isAcknowledged() ? shape.visibilityNanos() : 0), List.of(),
+                Map.of("slotsPerSegment", (long) shape.slots(), "visibilityNanos", shape.visibilityNanos()));
     }
 
     @Override

@@ -4,16 +4,28 @@ import com.google.common.base.Preconditions;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /// What a structure is, or what an opener wants it to be. `StructureInfo` explains the components.
-public record Description(StructureType type, String name, List<String> codecs, long capacity, Duration visibility, List<String> parts) {
+///
+/// @param options what else an unreplicated structure stores of the options that it was created with, by their names in a dump
+public record Description(StructureType type, String name, List<String> codecs, long capacity, Duration visibility, List<String> parts,
+        Map<String, Long> options) {
+    public Description(StructureType type, String name, List<String> codecs, long capacity, Duration visibility, List<String> parts) {
+        this(type, name, codecs, capacity, visibility, parts, Map.of());
+    }
+
     public static Description of(StructureType type, String name, String... codecs) {
         return new Description(type, name, List.of(codecs), 0, Duration.ZERO, List.of());
     }
 
     public Description withCapacity(long other) {
-        return new Description(type, name, codecs, other, visibility, parts);
+        return new Description(type, name, codecs, other, visibility, parts, options);
+    }
+
+    public Description withOptions(Map<String, Long> stored) {
+        return new Description(type, name, codecs, capacity, visibility, parts, stored);
     }
 
     /// The same for a durable cluster's catalogue.

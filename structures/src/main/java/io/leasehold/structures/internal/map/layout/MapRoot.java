@@ -16,6 +16,7 @@ import java.lang.foreign.ValueLayout;
 import java.math.RoundingMode;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalInt;
 
 /// The root of a map: what it is, how many entries it has, and the directory of its subtables.
@@ -120,6 +121,12 @@ public record MapRoot(long address, int seed, SubtableShape shape, int rootDepth
     /// The names of the codecs of keys and values in the first bytes of a root.
     public static List<String> codecNames(MemorySegment header) {
         return List.of(name(header, KEY_CODEC_OFFSET), name(header, VALUE_CODEC_OFFSET));
+    }
+
+    /// The [MapOptions] that the first bytes of a root store.
+    public static Map<String, Long> options(MemorySegment header) {
+        long maxDepth = Math.max(header.get(LittleEndian.INT, ROOT_DEPTH_OFFSET), header.get(LittleEndian.INT, MAX_DEPTH_OFFSET));
+        return Map.of("groupsPerSubtable", (long) header.get(LittleEndian.INT, SHAPE_OFFSET), "maxDepth", maxDepth);
     }
 
     public long counterAddress(int counter) {
