@@ -3,6 +3,7 @@ package io.leasehold.lease;
 import io.leasehold.lease.call.Caller;
 import io.leasehold.lease.internal.client.control.ControlCall;
 import io.leasehold.lease.internal.client.session.Identity;
+import io.leasehold.lease.internal.client.session.ResumableSession;
 import io.leasehold.lease.internal.client.session.SessionCore;
 import io.leasehold.lease.internal.protocol.AwaitChange;
 import io.leasehold.lease.internal.protocol.ControlCodec;
@@ -299,6 +300,14 @@ public final class RemoteHeap {
     /// to the node from then on. This does not ask the node unless the session was idle there.
     public Optional<Caller> caller() {
         return core.resumable().kept().caller(identity.id());
+    }
+
+    /// As [#caller()], for use under [#keepConnected()]. The session can go idle again afterwards.
+    @InternalApi
+    public Optional<Caller> callerWhileConnected() {
+        try (ResumableSession.Hold hold = core.resumable().hold()) {
+            return hold.core().caller(identity.id());
+        }
     }
 
     /// Whether one call costs less than several dependent one-sided operations. That is so over TCP, where each takes the node's CPU and a

@@ -7,7 +7,7 @@ public enum AccessPath {
     AUTOMATIC,
     /// The client runs every operation with one-sided verbs.
     ONE_SIDED,
-    /// On any link, the node runs each operation that it can, in one round trip. That needs a single node with this library on its class
-    /// path, [Protection#STRUCTURE] and no near cache.
+    /// On any link, the node runs each operation that it can, in one round trip. That needs a node with this library on its class path,
+    /// [Protection#STRUCTURE] and no near cache. A cluster's map must be partitioned.
     CALLS
 }

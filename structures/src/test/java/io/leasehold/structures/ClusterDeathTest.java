@@ -209,10 +209,11 @@ final class ClusterDeathTest {
         QueueOptions options = QueueOptions.unbounded().withSlotsPerSegment(32).withTimeout(NEVER);
         try (Session session = session(); RemoteQueue<Long> producer = RemoteQueue.open(session, "q", Codec.LONG, options);
                 RemoteQueue<Long> queue = OnMemory.queue(memory(session, "q", LeaseTerms.PASSING), "q", Codec.LONG, options, true)) {
+            int root = session.openHeap("q", 0).root().node();
+            Deployment.fillHalf(session, root);
             for (long i = 0; i < 600; i++) {
                 producer.add(i);
             }
-            int root = session.openHeap("q", 0).root().node();
             int victim = root == 0 ? 1 : 3 - root;
             kill(victim);
             List<Long> taken = new ArrayList<>();

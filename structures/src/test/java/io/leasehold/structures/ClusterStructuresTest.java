@@ -100,13 +100,14 @@ final class ClusterStructuresTest {
 
     @ParameterizedTest
     @EnumSource(DeliveryMode.class)
-    void aQueueLiesOnAllNodes(DeliveryMode delivery) {
+    void aQueueSpreadsFromANodeThatIsHalfFull(DeliveryMode delivery) {
         Session session = session();
         QueueOptions unbounded = QueueOptions.unbounded().withSlotsPerSegment(64);
         QueueOptions options = delivery == DeliveryMode.ACKNOWLEDGED ? unbounded.acknowledged(PATIENCE) : unbounded;
         List<String> expected = new ArrayList<>();
         try (RemoteQueue<String> queue = RemoteQueue.open(session, "q", Codec.UTF_8, options);
                 RemoteQueue<String> other = RemoteQueue.open(session(), "q", Codec.UTF_8, options)) {
+            Deployment.fillHalf(session, session.openHeap("q").root().node());
             for (int i = 0; i < 1_000; i++) {
                 (i % 2 == 0 ? queue : other).add("element " + i);
                 expected.add("element " + i);

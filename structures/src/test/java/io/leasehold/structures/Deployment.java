@@ -72,7 +72,12 @@ final class Deployment implements AutoCloseable {
     }
 
     long roundTrips() {
-        return sessions.stream().mapToLong(Session::roundTrips).sum();
+        return sessions.stream().flatMap(session -> session.nodes().stream().map(session::on)).mapToLong(Session::roundTrips).sum();
+    }
+
+    /// Takes so much of a node's memory that a queue which grows leaves it.
+    static void fillHalf(Session session, int node) {
+        session.on(node).allocate(session.on(node).usage().getFirst().memoryBytes() / 2);
     }
 
     long heapBytes() {

@@ -63,7 +63,8 @@ public final class CallLink {
         this.timeout = timeout;
         ResidentCaller caller = path != AccessPath.ONE_SIDED && memory instanceof LeasedMemory leased ? leased.caller() : null;
         if (caller == null && isForced()) {
-            throw new IllegalArgumentException("AccessPath.CALLS needs Protection.STRUCTURE and a single node that is newer than 0.1.0");
+            throw new IllegalArgumentException("AccessPath.CALLS needs Protection.STRUCTURE and a node that is newer than 0.1.0. In a "
+                    + "cluster it needs nodes that are newer than 0.2.0, and a map must be partitioned");
         }
         route = caller != null && (isForced() || caller.hasStream()) ? new Route((LeasedMemory) memory, caller) : null;
     }

@@ -107,6 +107,12 @@ public interface Memory extends Pacing, AutoCloseable {
         return allocate(kind, lengthBytes);
     }
 
+    /// As [#allocate(HeapKind, int)], for a block [beside][#allocateBeside] which many will follow: on the root's node while that is
+    /// half empty, and otherwise where there is more room. It may ask the nodes.
+    default long allocateWithHeadroom(HeapKind kind, int lengthBytes) {
+        return allocate(kind, lengthBytes);
+    }
+
     /// The root, if the block at `near` is on its node; if not, another piece of [#PART_ROOT_BYTES] on the node of that block, which
     /// was zeroed likewise, and may be read, CASed and FAAed by all.
     default long rootNear(long near) {

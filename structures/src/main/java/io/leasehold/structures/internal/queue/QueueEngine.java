@@ -1,6 +1,7 @@
 package io.leasehold.structures.internal.queue;
 
 import io.leasehold.lease.LeaseException;
+import io.leasehold.lease.internal.resident.ResidentCaller;
 import io.leasehold.structures.AccessPath;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.QueueOptions;
@@ -10,6 +11,7 @@ import io.leasehold.structures.internal.handle.StructureCalls;
 import io.leasehold.structures.internal.memory.FormatUpgrade;
 import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.memory.Sweeper;
+import io.leasehold.structures.internal.memory.leased.SpreadMemory;
 import io.leasehold.structures.internal.queue.layout.ElementPlace;
 import io.leasehold.structures.internal.queue.layout.QueueRoot;
 import io.leasehold.structures.internal.queue.layout.QueueShape;
@@ -59,14 +61,23 @@ public final class QueueEngine<E> implements Engine<QueueEngine<E>> {
         } else {
             shape.requireCodec(name, codec.name());
         }
-        CallLink link = new CallLink(memory, path, StructureCalls.describe(StructureCalls.QUEUE, codec), timeout);
+        CallLink link = new CallLink(called(memory), path, StructureCalls.describe(StructureCalls.QUEUE, codec), timeout);
         return new QueueEngine<>(new Segments(memory, shape), new RunBlocks<>(codec, shape.codecId()),
                 new FormatUpgrade(QueueShape.FORMAT, QueueShape.UPGRADED_FORMAT, timeout), link, timeout);
     }
 
+    /// In a cluster the root's node is called. Its engine declines whatever leads to another node, which a 0.2.0 node would not do.
+    private static Memory called(Memory memory) {
+        if (!(memory instanceof SpreadMemory spread)) {
+            return memory;
+        }
+        ResidentCaller caller = spread.home().caller();
+        return caller != null && caller.hasEngine() ? spread.home() : spread;
+    }
+
     @Override
     public QueueEngine<E> on(Memory memory) {
-        QueueEngine<E> next = new QueueEngine<>(new Segments(memory, segments), blocks, upgrade, link.on(memory), timeout);
+        QueueEngine<E> next = new QueueEngine<>(new Segments(memory, segments), blocks, upgrade, link.on(called(memory)), timeout);
         next.tail.continueFrom(tail);
         next.head.continueFrom(head);
         return next;

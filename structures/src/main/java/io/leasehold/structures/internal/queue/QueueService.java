@@ -118,9 +118,7 @@ public final class QueueService implements Service {
             long next = head.isAtEnd() ? segments.successor(head.segment) : 0;
             int runAt = head.isAtEnd() ? -1 : runAt(head.position);
             if (next != 0) {
-                // The head never passes the tail.
-                segments.advance(QueueShape.TAIL_AT, head.segment, next);
-                segments.advance(QueueShape.HEAD_AT, head.segment, next);
+                segments.advanceHead(next);
             } else if (runAt < 0) {
                 results.room(1 + QueueCalls.PLACE_BYTES).put(QueueCalls.EMPTY).putLong(head.segment).putInt(head.position);
                 segments.recycle();

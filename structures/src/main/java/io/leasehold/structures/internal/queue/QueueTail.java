@@ -264,7 +264,7 @@ public final class QueueTail {
         ///
         /// @return a pointer to it, or to the one that somebody else has appended
         private long link(Access access, int most) {
-            long address = memory.allocate(HeapKind.INDEX, layout.bytes());
+            long address = segments.allocateBehind(access, at.segment);
             long pointer = SegmentLayout.pointer(SegmentLayout.serial(at.segment) + 1, address);
             boolean mayBeLinked = false;
             try {

@@ -3,6 +3,8 @@ package io.leasehold.structures.internal.queue;
 import io.leasehold.lease.internal.resident.Declined;
 import io.leasehold.lease.internal.resident.ResidentMemory;
 import io.leasehold.structures.internal.events.StructureEvents;
+import io.leasehold.structures.internal.memory.Memory;
+import io.leasehold.structures.internal.memory.leased.SpreadMemory;
 import io.leasehold.structures.internal.queue.layout.QueueShape;
 import io.leasehold.structures.internal.queue.layout.QueueSlot;
 import io.leasehold.structures.internal.queue.layout.SegmentLayout;
@@ -87,6 +89,28 @@ final class ResidentSegments {
         return hasMoved;
     }
 
+    /// Leaves it to a client to place the next segment of a cluster's queue that grows; see [Segments#allocateBehind].
+    void requireSuccessorHere() {
+        // Only a cluster's root is followed by the list of its parts.
+        if (memory.rootBytes() >= QueueShape.ROOT_BYTES + SpreadMemory.EPOCHS_BYTES) {
+            first.update();
+            head.update();
+            if (first.segment != tail.segment || !layout.isHalfTaken(head.position)) {
+                throw new Declined("the next segment may belong on another node");
+            }
+        }
+    }
+
+    /// Moves the head on to `next`, and the tail before it if that lags. Whoever does so recycles, so this is left to a client while the
+    /// oldest segment lies on another node.
+    void advanceHead(long next) {
+        if (Memory.node(SegmentLayout.address(memory.word(memory.root() + QueueShape.FIRST_AT))) != Memory.node(memory.root())) {
+            throw new Declined("a segment on another node has yet to be recycled");
+        }
+        advance(QueueShape.TAIL_AT, head.segment, next);
+        advance(QueueShape.HEAD_AT, head.segment, next);
+    }
+
     /// Whether `segment` has not been recycled.
     boolean holds(long segment) {
         return SegmentLayout.distance(memory.word(memory.root() + QueueShape.FIRST_AT), segment) >= 0;
@@ -103,7 +127,7 @@ final class ResidentSegments {
                 memory.pause();
             }
         } catch (Declined _) {
-            // A client reports the damage when it gets there.
+            // A client reports damage when it gets there, and recycles what lies on another node.
         }
     }
 

@@ -39,6 +39,9 @@ final class ResidentTail {
             segments.advance(QueueShape.TAIL_AT, tail.segment, next);
             return 0;
         }
+        if (tail.isAtEnd()) {
+            segments.requireSuccessorHere();
+        }
         int most = room(Math.min(count, layout.slots() - (tail.isAtEnd() ? 0 : tail.position)));
         int bytes = block.build(elements, elements.position(), most);
         if (!isAtHand(HeapKind.DATA, bytes) || (tail.isAtEnd() && !isAtHand(HeapKind.INDEX, layout.bytes()))) {

@@ -170,6 +170,17 @@ public final class Segments {
         return SegmentLayout.distance(read(access, root(QueueShape.FIRST_AT)), segment) >= 0;
     }
 
+    /// Allocates the successor of the full segment `tail`.
+    ///
+    /// Only the root's node can run calls, so a queue stays there if it can. But all elements of a segment lie on its node, so a queue that
+    /// grows must leave long before that node is full.
+    long allocateBehind(Access access, long tail) {
+        boolean mayGrow = memory.isSpread()
+                && (read(access, root(QueueShape.FIRST_AT)) != tail || !layout.isHalfTaken(page(access, tail, 0, slots()).firstLeft(0)));
+        return mayGrow ? memory.allocateWithHeadroom(HeapKind.INDEX, layout.bytes())
+                : memory.allocate(HeapKind.INDEX, layout.bytes(), memory.root());
+    }
+
     /// Repeats an attempt to change the slot at `place` until it has a result; false if the segment has been recycled.
     ///
     /// @throws OutcomeUnknownException if a response was lost, and no later attempt had a result

@@ -161,7 +161,8 @@ public final class LeasedMemory implements HeapMemory {
 
     /// The way to have the node run operations on this heap; `null` if it cannot.
     public @Nullable ResidentCaller caller() {
-        return protection == Protection.STRUCTURE && heap.caller().orElse(null) instanceof ResidentCaller caller ? caller : null;
+        return protection == Protection.STRUCTURE && heap.callerWhileConnected().orElse(null) instanceof ResidentCaller caller
+                ? caller : null;
     }
 
     /// Fails as a one-sided operation would before it posts anything. After a pause of this process, or some way into an outage, an update

@@ -5,6 +5,7 @@ import io.leasehold.lease.HeapKind;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NodeRestartedException;
 import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.lease.NodeUsage;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.Placement;
 import io.leasehold.lease.RemoteHeap;
@@ -23,8 +24,10 @@ import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -34,6 +37,7 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The memory of a structure on the nodes of a cluster: its root on one of them, and a heap on each that it uses, its *part*.
@@ -57,6 +61,8 @@ public final class SpreadMemory implements HeapMemory {
     public static final long EPOCHS_BYTES = (long) NODES_MAX * Long.BYTES;
     private static final int POOLED_ACCESSES = 256;
     private static final int LOCKS = 16;
+    /// So many other nodes are asked for their room, however large the cluster is.
+    private static final int CANDIDATES = 2;
     private static final TimeLimit ADMISSION = TimeLimit.fixed(Duration.ofSeconds(5));
     private static final Logger LOG = System.getLogger(SpreadMemory.class.getName());
 
@@ -109,6 +115,11 @@ public final class SpreadMemory implements HeapMemory {
         LeasedMemory part = new LeasedMemory(own, ofNode, protection, terms, pacing, grants, events, ofRoot);
         opened.add(part);
         return part;
+    }
+
+    /// The part that has the root.
+    public LeasedMemory home() {
+        return home;
     }
 
     /// The node that has the root.
@@ -340,8 +351,40 @@ public final class SpreadMemory implements HeapMemory {
 
     @Override
     public long allocate(HeapKind kind, int lengthBytes, long near) {
-        int node = Memory.node(near);
-        if (near == 0 || fullNodes.contains(node)) {
+        return near == 0 ? allocate(kind, lengthBytes) : allocatePreferring(Memory.node(near), kind, lengthBytes);
+    }
+
+    @Override
+    public long allocateWithHeadroom(HeapKind kind, int lengthBytes) {
+        Optional<NodeUsage> own = usageOf(node());
+        if (own.isPresent() && own.get().freeBytes() >= own.get().memoryBytes() / 2) {
+            return allocatePreferring(node(), kind, lengthBytes);
+        }
+        Stream<NodeUsage> others = fullNodes.last(session.nodes(Placement.anywhere())).stream()
+                .filter(node -> node != node() && lost.get(node) == null).limit(CANDIDATES).flatMap(node -> usageOf(node).stream());
+        Optional<NodeUsage> emptiest = Stream.concat(own.stream(), others).max(Comparator.comparingLong(NodeUsage::freeBytes));
+        return allocatePreferring(emptiest.map(NodeUsage::node).orElse(node()), kind, lengthBytes);
+    }
+
+    /// Empty if the node does not say. That counts as a refusal, so that a silent node does not hold up each allocation.
+    private Optional<NodeUsage> usageOf(int node) {
+        if (fullNodes.contains(node)) {
+            return Optional.empty();
+        }
+        Optional<NodeUsage> usage;
+        try {
+            usage = session.on(node).usage().stream().findAny();
+        } catch (LeaseException _) {
+            usage = Optional.empty();
+        }
+        if (usage.isEmpty()) {
+            fullNodes.add(node);
+        }
+        return usage;
+    }
+
+    private long allocatePreferring(int node, HeapKind kind, int lengthBytes) {
+        if (fullNodes.contains(node)) {
             return allocate(kind, lengthBytes);
         }
         try {

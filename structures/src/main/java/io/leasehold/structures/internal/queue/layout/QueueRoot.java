@@ -58,7 +58,7 @@ public final class QueueRoot {
                 return;
             }
             SegmentLayout layout = new SegmentLayout(shape.slots());
-            long segment = memory.allocate(HeapKind.INDEX, layout.bytes());
+            long segment = memory.allocate(HeapKind.INDEX, layout.bytes(), memory.root());
             access.writeNow(segment, layout.image(0, 0));
             MemorySegment root = MemorySegment.ofArray(new byte[QueueShape.ROOT_BYTES]);
             shape.encode(root, SegmentLayout.pointer(0, segment));

@@ -77,6 +77,11 @@ public record SegmentLayout(int slots) {
         return (long) distance(fromSegment, toSegment) * slots + to - from;
     }
 
+    /// Whether consumers that are at `position` have passed half of a segment.
+    public boolean isHalfTaken(int position) {
+        return position >= slots / 2;
+    }
+
     public long next(long pointer) {
         return address(pointer) + NEXT_AT;
     }
