@@ -55,6 +55,17 @@ final class EverydayCommandTest {
     }
 
     @Test
+    @Tag("long")
+    void eachRowIsMeasuredOnACluster() throws Exception {
+        String output = run("--nodes", "3");
+
+        assertThat(output).contains("geometric mean of the rows, TCP, 3 nodes: ");
+        for (EverydayRow row : EverydayRow.values()) {
+            assertThat(output).containsPattern(Pattern.quote(row.label()) + " +TCP, 3 nodes +[1-9]");
+        }
+    }
+
+    @Test
     void aRatioIsJudgedAgainstItsTarget() {
         EverydayReport report = new EverydayReport();
         report.add("row", EverydayReport.BASELINE, new EverydayReport.Turn(100, 10, 1, 1));

@@ -29,6 +29,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -43,6 +44,8 @@ public final class EverydayCommand implements Callable<Integer> {
     private static final String TCP = "TCP";
     private static final double TCP_MEAN_MIN = 1.2;
     private static final double SHARED_MEMORY_MEAN_MIN = 2.5;
+    private static final double CLUSTER_MEAN_MIN = 0.7;
+    private static final int NODES_MAX = 16;
     private static final int CLIENT_MEBIBYTES = 1024;
     private static final int NODE_MEBIBYTES_MIN = 256;
     private static final int ENTRY_OVERHEAD_BYTES = 128;
@@ -52,6 +55,9 @@ public final class EverydayCommand implements Callable<Integer> {
 
     @Option(names = "--links", split = ",", paramLabel = "LINK", description = "Leasehold's links")
     private List<Link> links = List.of(Link.SHARED_MEMORY, Link.TCP);
+
+    @Option(names = "--nodes", paramLabel = "N", description = "several form an unreplicated cluster, and leave shared memory out")
+    private int nodes = 1;
 
     @Option(names = "--keys", paramLabel = "N", description = "how many keys the map has")
     private int keys = 300_000;
@@ -86,10 +92,11 @@ public final class EverydayCommand implements Callable<Integer> {
     private boolean checks;
 
     /// @param link `null` for Redis
-    private record Subject(@Nullable Link link, boolean hasTls, EverydayStore.Opener server, long serverPid, Worker client,
+    private record Subject(@Nullable Link link, boolean hasTls, EverydayStore.Opener server, List<Long> serverPids, Worker client,
             long connectNanos) {
         String name() {
             return (link == null ? EverydayReport.BASELINE : link == Link.TCP ? TCP : "shared memory")
+                    + (serverPids.size() > 1 ? ", " + serverPids.size() + " nodes" : "")
                     + (hasTls ? EverydayReport.WITH_TLS : "");
         }
     }
@@ -99,6 +106,10 @@ public final class EverydayCommand implements Callable<Integer> {
         if (IntStream.of(keys, firstPuts, turns, turnMillis).anyMatch(number -> number < 1) || valueBytes < Integer.BYTES
                 || roundTripMicros < 0 || warmUpTurns < 0 || coldSeconds < 0 || links.contains(Link.LOCAL)) {
             System.err.println("leasehold bench: counts must be at least 1, a value 4 bytes, and links SHARED_MEMORY or TCP");
+            return CommandLine.ExitCode.USAGE;
+        }
+        if (nodes < 1 || nodes > NODES_MAX || (nodes > 1 && (comparesTls || roundTripMicros > 0 || !links.contains(Link.TCP)))) {
+            System.err.println("leasehold bench: --nodes takes 1 to " + NODES_MAX + "; a cluster runs over TCP, without TLS or a relay");
             return CommandLine.ExitCode.USAGE;
         }
         System.out.printf(Locale.ROOT, "leasehold bench everyday%n%s; provider soft; %,d keys, values of %,d B, added round trip %d µs%n",
@@ -114,7 +125,7 @@ public final class EverydayCommand implements Callable<Integer> {
                 subjects.addAll(start(resources, TlsFiles.issue(resources.add(Host.create()).directory())));
             }
             List<Bar> connecting = connectTargets(subjects);
-            targets.addAll(comparesTls ? List.of() : connecting);
+            targets.addAll(comparesTls || nodes > 1 ? List.of() : connecting);
             System.out.println(EverydayReport.header());
             for (EverydayRow row : EverydayRow.values()) {
                 if (rows.contains(row) || row == EverydayRow.LOAD) {
@@ -122,6 +133,8 @@ public final class EverydayCommand implements Callable<Integer> {
                     report.lines(row.label()).forEach(System.out::println);
                     if (comparesTls) {
                         targets.add(printed(report.tlsTarget(row.label(), TCP)));
+                    } else if (nodes > 1) {
+                        targets.add(report.speedTarget(row.label(), subjects.getLast().name(), row.clusterTarget()));
                     } else {
                         subjects.forEach(subject -> targets.addAll(subject.link == null ? List.of()
                                 : report.targets(row.label(), subject.name(), row.target(subject.link))));
@@ -151,8 +164,9 @@ public final class EverydayCommand implements Callable<Integer> {
         }
     }
 
-    private static Bar mean(EverydayReport report, Subject subject) {
-        Bar target = report.meanTarget(subject.name(), subject.link == Link.TCP ? TCP_MEAN_MIN : SHARED_MEMORY_MEAN_MIN);
+    private Bar mean(EverydayReport report, Subject subject) {
+        Bar target = report.meanTarget(subject.name(),
+                nodes > 1 ? CLUSTER_MEAN_MIN : subject.link == Link.TCP ? TCP_MEAN_MIN : SHARED_MEMORY_MEAN_MIN);
         System.out.println("geometric mean of the rows, " + subject.name() + ": " + target.figure() + " times Redis");
         return target;
     }
@@ -170,18 +184,32 @@ public final class EverydayCommand implements Callable<Integer> {
             Host host = resources.add(Host.create());
             RedisServer redis = resources.add(tls == null ? RedisServer.start(host) : RedisServer.startWithTls(host, tls));
             EverydayRedis opener = new EverydayRedis(reach(resources, redis.address()), tls);
-            subjects.add(connect(resources, host, null, tls != null, opener, redis.pid()));
+            subjects.add(connect(resources, host, null, tls != null, opener, List.of(redis.pid())));
         }
         // Twice the data, since replaced values wait for leases to end.
         long mebibytes = NODE_MEBIBYTES_MIN + ((2L * (keys + firstPuts) * (valueBytes + ENTRY_OVERHEAD_BYTES)) >> 20);
+        if (nodes > 1) {
+            subjects.add(startCluster(resources, mebibytes));
+            return subjects;
+        }
         for (Link link : roundTripMicros > 0 || comparesTls ? List.of(Link.TCP) : links) {
             Host host = resources.add(Host.create());
             NodeServer node = resources.add(tls == null ? NodeServer.start(host, mebibytes)
                     : NodeServer.startWithTls(host, mebibytes, tls));
             EverydayLeasehold opener = new EverydayLeasehold(reach(resources, node.address()), link, tls);
-            subjects.add(connect(resources, host, link, tls != null, opener, node.pid()));
+            subjects.add(connect(resources, host, link, tls != null, opener, List.of(node.pid())));
         }
         return subjects;
+    }
+
+    private Subject startCluster(Resources resources, long mebibytes) throws IOException {
+        List<NodeServer> servers = new ArrayList<>();
+        for (int number = 0; number < nodes; number++) {
+            servers.add(resources.add(NodeServer.startInCluster(resources.add(Host.create()), mebibytes, number)));
+        }
+        String addresses = servers.stream().map(NodeServer::address).collect(Collectors.joining(","));
+        return connect(resources, resources.add(Host.create()), Link.TCP, false, new EverydayLeasehold(addresses, Link.TCP, null),
+                servers.stream().map(NodeServer::pid).toList());
     }
 
     private String reach(Resources resources, String address) throws IOException {
@@ -190,13 +218,13 @@ public final class EverydayCommand implements Callable<Integer> {
     }
 
     private static Subject connect(Resources resources, Host host, @Nullable Link link, boolean hasTls, EverydayStore.Opener server,
-            long pid) throws IOException {
+            List<Long> pids) throws IOException {
         // A server has run for a while when an application connects, so its first client does not count.
         try (Worker first = Worker.start("first-client", host, CLIENT_MEBIBYTES, new Unconnected())) {
             first.perform(new ConnectAndPut(server));
         }
         Worker client = resources.add(Worker.start("client", host, CLIENT_MEBIBYTES, new Unconnected()));
-        return new Subject(link, hasTls, server, pid, client, client.perform(new ConnectAndPut(server)));
+        return new Subject(link, hasTls, server, pids, client, client.perform(new ConnectAndPut(server)));
     }
 
     private static List<Bar> connectTargets(List<Subject> subjects) {
@@ -217,7 +245,7 @@ public final class EverydayCommand implements Callable<Integer> {
         try (BusyCores _ = row == EverydayRow.BUSY ? BusyCores.start() : null) {
             for (int turn = row.runsOnce() ? turns : 1 - warmUpTurns; turn <= turns; turn++) {
                 for (Subject subject : subjects) {
-                    EverydayReport.Turn result = subject.client.perform(new RunEveryday(subject.server, subject.serverPid, row,
+                    EverydayReport.Turn result = subject.client.perform(new RunEveryday(subject.server, subject.serverPids, row,
                             row == EverydayRow.FIRST_PUTS ? firstPuts : keys, valueBytes, Duration.ofMillis(turnMillis)));
                     if (turn > 0) {
                         report.add(row.label(), subject.name(), result);

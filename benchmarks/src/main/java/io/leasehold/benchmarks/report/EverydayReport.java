@@ -79,10 +79,15 @@ public final class EverydayReport {
 
     /// The targets for the throughput and for the p99 latency.
     public List<Bar> targets(String workload, String subject, double least) {
-        double speed = ratio(workload, subject, Turn::perSecond);
         double p99 = ratio(workload, subject, Turn::p99Micros);
-        return List.of(target(workload + ", " + subject + ": at least " + least + " times Redis", speed, speed >= least),
+        return List.of(speedTarget(workload, subject, least),
                 target(workload + ", " + subject + ": p99 at most twice that of Redis", p99, p99 <= P99_RATIO_MAX));
+    }
+
+    /// The target for the throughput alone.
+    public Bar speedTarget(String workload, String subject, double least) {
+        double speed = ratio(workload, subject, Turn::perSecond);
+        return target(workload + ", " + subject + ": at least " + least + " times Redis", speed, speed >= least);
     }
 
     /// The target for the geometric mean of a subject's throughput in all workloads, as a multiple of Redis's.

@@ -2,6 +2,7 @@ package io.leasehold.benchmarks.subject;
 
 import com.google.common.base.Suppliers;
 import io.leasehold.benchmarks.workload.EverydayStore;
+import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.Link;
@@ -17,7 +18,7 @@ import java.util.Objects;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// A memory node through the front door, with default options but for the link.
+/// A memory node or a cluster through the front door, with default options but for the link.
 public record EverydayLeasehold(String address, Link link, @Nullable TlsFiles tls) implements EverydayStore.Opener {
     @Override
     public EverydayStore open(int sessions) {
@@ -79,7 +80,8 @@ public record EverydayLeasehold(String address, Link link, @Nullable TlsFiles tl
 
         @Override
         public long roundTrips() {
-            return all.stream().mapToLong(store -> store.client.session().roundTrips()).sum();
+            return all.stream().map(store -> store.client.session()).flatMap(session -> session.nodes().stream().map(session::on))
+                    .mapToLong(Session::roundTrips).sum();
         }
 
         @Override

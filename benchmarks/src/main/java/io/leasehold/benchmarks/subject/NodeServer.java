@@ -22,6 +22,11 @@ public final class NodeServer implements Server {
         return start("node", host, megabytes);
     }
 
+    /// The one with this number in an unreplicated cluster.
+    public static NodeServer startInCluster(Host host, long megabytes, int number) throws IOException {
+        return start("node-of-cluster", host, megabytes, Integer.toString(number));
+    }
+
     /// One whose sessions may hold so many leases that each block of a map can have one, and those of maps are an eighth of all.
     public static NodeServer startForBlocks(Host host, long megabytes) throws IOException {
         return start("node-for-blocks", host, megabytes);

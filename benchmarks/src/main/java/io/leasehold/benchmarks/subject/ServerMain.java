@@ -22,11 +22,12 @@ public final class ServerMain {
         PrintStream out = System.out;
         System.setOut(System.err);
         AutoCloseable server = switch (arguments[0]) {
-            case "node", "node-for-blocks", "node-with-regions" -> {
+            case "node", "node-of-cluster", "node-for-blocks", "node-with-regions" -> {
                 NodeOptions options = NodeOptions.ofMemory(Long.parseLong(arguments[1]) << 20).allowingUnprotected();
                 MemoryNode node = MemoryNode.start(switch (arguments[0]) {
                     case "node-for-blocks" -> options.withLimits(SESSIONS, LEASES, LEASES)
                             .withDevice(DeviceOptions.soft().withMaxWindows(2 * LEASES));
+                    case "node-of-cluster" -> options.withNode(Integer.parseInt(arguments[2]));
                     case "node-with-regions" -> options.withRegionsOnly();
                     default -> options;
                 });

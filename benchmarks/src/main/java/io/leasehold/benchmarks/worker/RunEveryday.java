@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param keys how many there are; for [EverydayRow#FIRST_PUTS], how many it writes
 /// @param turn how long it runs, unless the row runs once
-public record RunEveryday(EverydayStore.Opener server, long serverPid, EverydayRow row, int keys, int valueBytes, Duration turn)
+public record RunEveryday(EverydayStore.Opener server, List<Long> serverPids, EverydayRow row, int keys, int valueBytes, Duration turn)
         implements Task<Turn> {
     private static final int LOAD_BATCH = 1000;
 
@@ -52,7 +52,7 @@ public record RunEveryday(EverydayStore.Opener server, long serverPid, EverydayR
     }
 
     private long cpuNanos() {
-        return Stream.of(ProcessHandle.current(), ProcessHandle.of(serverPid).orElseThrow())
+        return Stream.concat(Stream.of(ProcessHandle.current()), serverPids.stream().map(pid -> ProcessHandle.of(pid).orElseThrow()))
                 .mapToLong(process -> process.info().totalCpuDuration().orElseThrow().toNanos()).sum();
     }
 
