@@ -18,7 +18,7 @@ import java.util.function.BooleanSupplier;
 /// @param applier the applier's principal. Clients may choose their own, so this one is a random secret of the process.
 /// @param authenticates whether clients prove their principals. Only [#NODE_PRINCIPAL] may then speak for a node, whatever the policy says.
 record Guard(AccessPolicy policy, String applier, boolean authenticates) implements AccessPolicy {
-    /// A principal with WRITE on this may add and remove members.
+    /// A principal with WRITE on this may add and remove members, and move groups.
     static final Target MEMBERS = new Target(Kind.NAMED, "leasehold/members");
     /// A principal with WRITE on this may speak for a node, and so change anything.
     static final Target RAFT = new Target(Kind.NAMED, "leasehold/raft");
@@ -98,11 +98,12 @@ record Guard(AccessPolicy policy, String applier, boolean authenticates) impleme
             // It tells no more than that a name exists, and each use of the structure is checked.
             case Operation.Find _ -> { }
             case Operation.Create create -> check(principal, create.spec().target(), true);
+            case Operation.CreateSpread spread -> check(principal, spread.create());
             case Operation.Destroy(Spec.Kind kind, String name) -> {
                 check(principal, Spec.target(kind, name), true);
                 checkChange(principal, Spec.target(kind, name), operation);
             }
-            case Operation.AddMember _, Operation.RemoveMember _ -> check(principal, MEMBERS, true);
+            case Operation.AddMember _, Operation.RemoveMember _, Operation.Move _ -> check(principal, MEMBERS, true);
             case Operation.Found _, Operation.Join _, Operation.Moved _ -> check(principal, RAFT, true);
         }
     }

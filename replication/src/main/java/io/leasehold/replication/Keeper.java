@@ -35,6 +35,9 @@ final class Keeper {
     private final ClusterClient client;
     private final Health health;
     private final int self;
+    private final Leftovers leftovers;
+    /// The members that were added to the founders, as of the last snapshot that was asked for.
+    private List<Layout.Member> newcomers = List.of();
     /// The one request to the catalogue that is in flight. Without a majority it takes its whole timeout, and the rounds must go on.
     private Future<?> errand = CompletableFuture.completedFuture(null);
     /// The layout as of a moment after a group was seen to differ from this node's copy, which may be out of date.
@@ -48,6 +51,7 @@ final class Keeper {
         this.client = client;
         this.health = health;
         self = data.identity().node();
+        leftovers = new Leftovers(self, groups, client);
     }
 
     /// Takes one round.
@@ -63,6 +67,7 @@ final class Keeper {
             return true;
         }
         bindTo(layout);
+        rememberNewcomers(layout);
         Layout newest = client.peers().layout();
         Layout.Member me = newest.member(self).filter(member -> member.generation() == data.identity().generation()).orElse(null);
         if (me == null && newest.version() >= data.identity().generation()) {
@@ -92,6 +97,16 @@ final class Keeper {
         data.update(identity -> identity.inCluster(layout.cluster(), identity.generation()));
         client.peers().bindTo(layout.cluster());
         client.peers().learn(layout);
+    }
+
+    /// A node that starts applies its log only when the catalogue has a leader. To elect one, it needs the addresses that its `--members`
+    /// lacks, so they must be in the snapshot.
+    private void rememberNewcomers(Layout layout) {
+        List<Layout.Member> now = layout.members().stream().filter(member -> member.generation() > 0).toList();
+        if (!now.equals(newcomers)) {
+            newcomers = now;
+            groups.snapshot(CATALOGUE);
+        }
     }
 
     /// The catalogue's group may need this node's vote to let it go, and its leader may be this node.
@@ -128,6 +143,7 @@ final class Keeper {
             }
         }
         groups.ids().stream().filter(catalogue::isDisbanded).forEach(groups::delete);
+        leftovers.sweep(layout);
     }
 
     private boolean isMe(Layout.Member member) {
@@ -158,7 +174,7 @@ final class Keeper {
             groups.handOver(group, voters.stream().map(Layout.Member::node).toList());
         }
         layout.group(group).ifPresent(wanted -> {
-            if (wanted.holders().size() > wanted.nodes().size()) {
+            if (wanted.isMoving()) {
                 send(new Operation.Moved(group, wanted.nodes()));
             } else if (proposer.replica().contents() instanceof Structures structures) {
                 handOver(wanted, structures);

@@ -13,6 +13,7 @@ import io.leasehold.replication.state.Catalogue;
 import io.leasehold.replication.state.Held;
 import io.leasehold.replication.state.HeldObject;
 import io.leasehold.replication.state.Structures;
+import io.leasehold.structures.internal.replicated.Checkups;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
 import io.leasehold.structures.internal.replicated.protocol.Command;
 import io.leasehold.structures.internal.replicated.protocol.Encoder;
@@ -23,6 +24,7 @@ import io.leasehold.structures.internal.replicated.protocol.Response;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
 import io.leasehold.structures.internal.replicated.protocol.Structure;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -34,6 +36,7 @@ import org.jspecify.annotations.Nullable;
 /// Serves the calls of clients and of other nodes. Thread-safe.
 final class Provider implements CallProvider {
     private static final int NAMES_MAX = 256;
+    private static final Duration CHECKUP_TIMEOUT = Duration.ofSeconds(1);
 
     private final Guard guard;
     private final ReplicaQuotas quotas;
@@ -112,7 +115,7 @@ final class Provider implements CallProvider {
         if (!proposer.isLeader()) {
             return CompletableFuture.completedFuture(proposer.redirect());
         }
-        return request.group() == Place.CATALOGUE.group() ? onCatalogue(call, request, proposer, all.catalogue())
+        return request.group() == Place.CATALOGUE.group() ? onCatalogue(call, request, proposer, all)
                 : onStructure(call, request, proposer, all.catalogue());
     }
 
@@ -124,7 +127,13 @@ final class Provider implements CallProvider {
         }
     }
 
-    private CompletableFuture<Response> onCatalogue(Call call, Request request, Proposer proposer, Catalogue catalogue) {
+    private CompletableFuture<Response> onCatalogue(Call call, Request request, Proposer proposer, Groups all) {
+        Catalogue catalogue = all.catalogue();
+        if (request.body() instanceof Request.Demands) {
+            guard.check(call.principal(), Guard.MEMBERS, true);
+            return ifUpgraded(all, () -> CompletableFuture.supplyAsync(() -> new Response(0,
+                    new Answer.Data(new Encoder().list(catalogue.demands(), (out, demand) -> demand.encode(out)).toBytes())), raftThreads));
+        }
         if (request.body() instanceof Request.Names(String after)) {
             // A policy may refuse most of many names, and the connection's thread must not ask it about all.
             return CompletableFuture.supplyAsync(() -> names(call.principal(), catalogue, after), raftThreads);
@@ -133,11 +142,24 @@ final class Provider implements CallProvider {
             return now(new Answer.Invalid("the catalogue is no structure"));
         }
         guard.check(call.principal(), known);
-        if (quotas.refuses(call.principal(), known, 0)) {
+        if (quotas.refuses(call.principal(), known instanceof Operation.CreateSpread spread ? spread.create() : known, 0)) {
             return now(new Answer.Full());
         }
-        return catalogue.layout().cluster() == 0 ? CompletableFuture.completedFuture(proposer.redirect())
-                : proposer.propose(command, null, call.request().length);
+        if (catalogue.layout().cluster() == 0) {
+            return CompletableFuture.completedFuture(proposer.redirect());
+        }
+        int bytes = call.request().length;
+        return Catalogue.needsUpgrade(known) ? ifUpgraded(all, () -> proposer.propose(command, null, bytes))
+                : proposer.propose(command, null, bytes);
+    }
+
+    /// Refuses unless all members are known to be of a later release than 0.2.0.
+    private CompletableFuture<Response> ifUpgraded(Groups all, Supplier<CompletableFuture<Response>> action) {
+        Catalogue catalogue = all.catalogue();
+        return catalogue.isUpgraded() ? action.get()
+                : CompletableFuture.supplyAsync(() -> Checkups.mayBeEarlier(all.peers(), catalogue.layout(), CHECKUP_TIMEOUT), raftThreads)
+                        .thenCompose(nodes -> nodes.isEmpty() ? action.get()
+                                : now(new Answer.Invalid("the nodes " + nodes + " run 0.2.0, or do not respond")));
     }
 
     private Response names(String principal, Catalogue catalogue, String after) {
@@ -147,7 +169,7 @@ final class Provider implements CallProvider {
     }
 
     private CompletableFuture<Response> onStructure(Call call, Request request, Proposer proposer, Catalogue catalogue) {
-        if (request.body() instanceof Request.Names) {
+        if (request.body() instanceof Request.Names || request.body() instanceof Request.Demands) {
             return now(new Answer.Invalid("only the catalogue has names"));
         }
         int slot = switch (request.body()) {
@@ -155,7 +177,7 @@ final class Provider implements CallProvider {
             case Request.Authorise authorise -> authorise.slot();
             case Request.Await await -> await.slot();
             case Request.Query query -> query.slot();
-            case Request.Describe _, Request.Types _, Request.Checkup _, Request.Raft _, Request.Names _ ->
+            case Request.Describe _, Request.Types _, Request.Checkup _, Request.Raft _, Request.Names _, Request.Demands _ ->
                 throw new IllegalStateException("served before");
         };
         Place place = new Place(request.group(), slot);

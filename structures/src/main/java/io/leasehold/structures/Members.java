@@ -91,6 +91,10 @@ public final class Members {
         client = ClusterClient.of(session, TimeLimit.DEFAULT, pacing);
     }
 
+    ClusterClient client() {
+        return client;
+    }
+
     /// Asks all members, and lists them by number. This needs no majority: without one, the list is the newest that any member knows.
     ///
     /// @throws NodeUnavailableException if no member responds within 2 s, or the cluster has not formed yet
@@ -110,7 +114,8 @@ public final class Members {
         Peers peers = client.peers();
         Map<Integer, Optional<Answer.Status>> statuses = new HashMap<>();
         // The first responses tell of further members.
-        for (List<Integer> nodes = peers.holders(0); !statuses.keySet().containsAll(nodes); nodes = peers.holders(0)) {
+        for (List<Integer> nodes = peers.holders(0); !statuses.keySet().containsAll(nodes);
+                nodes = statuses.values().stream().allMatch(Optional::isEmpty) ? peers.known() : peers.holders(0)) {
             statuses.putAll(peers.describeAll(nodes.stream().filter(node -> !statuses.containsKey(node)).toList()));
             statuses.values().stream().flatMap(Optional::stream).forEach(status -> peers.adopt(status.layout()));
         }

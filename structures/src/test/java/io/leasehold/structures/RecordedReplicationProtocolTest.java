@@ -6,7 +6,9 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.leasehold.structures.internal.replicated.protocol.Answer;
 import io.leasehold.structures.internal.replicated.protocol.Command;
+import io.leasehold.structures.internal.replicated.protocol.Demand;
 import io.leasehold.structures.internal.replicated.protocol.Edit;
+import io.leasehold.structures.internal.replicated.protocol.Encoder;
 import io.leasehold.structures.internal.replicated.protocol.Layout;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.replicated.protocol.Place;
@@ -24,6 +26,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.UUID;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -81,6 +84,21 @@ final class RecordedReplicationProtocolTest {
         assertThat(bytes).asHexString().isEqualTo("0000000000000007" + "18" + "000000010000000174" + "01" + "0000000000000001" + "00000002"
                 + "0000000000000003");
         assertThat(Response.decode(bytes).answer()).isEqualTo(health);
+    }
+
+    @Test
+    void theMessagesOfMovesHaveTheRecordedBytes() {
+        assertThat(new Request(6, 7, new Request.Demands()).encode()).asHexString().isEqualTo("01000000000000000600000007" + "0B");
+        assertThat(hex(new Demand(1, true, List.of(List.of("t")))::encode)).isEqualTo("00000001" + "01" + "00000001000000010000000174");
+        assertThat(hex(new Operation.Move(1, List.of(2), List.of(3))::encode)).isEqualTo("0a00000001" + "00000001000000020000000100000003");
+        Operation.Create create = new Operation.Create(SPEC, 1, List.of(2), 3);
+        assertThat(hex(new Operation.CreateSpread(create, true)::encode)).isEqualTo("09" + hex(create::encode).substring(2) + "01");
+    }
+
+    private static String hex(Consumer<Encoder> message) {
+        Encoder out = new Encoder();
+        message.accept(out);
+        return HexFormat.of().formatHex(out.toBytes());
     }
 
     @Test

@@ -106,7 +106,7 @@ public final class DataDirectory implements AutoCloseable {
 
     private static Identity check(Path root, int node, RandomGenerator random) throws IOException {
         if (!Files.exists(root.resolve(IDENTITY))) {
-            write(root, new Identity(Identity.FORMAT, node, random.nextLong(1, Long.MAX_VALUE), 0, -1, List.of(), List.of()));
+            write(root, new Identity(Identity.FORMAT, node, random.nextLong(1, Long.MAX_VALUE), 0, -1, List.of(), List.of(), List.of()));
             sync(parentOf(root));
         }
         Identity identity = read(root);

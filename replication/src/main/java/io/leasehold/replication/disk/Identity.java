@@ -19,7 +19,9 @@ import java.util.stream.Stream;
 /// @param generation that of the member; -1 until the node has founded or joined a cluster
 /// @param founders the nodes with which this one began the catalogue's group; empty if it joined later
 /// @param groups those whose logs must be there
-public record Identity(int format, int node, long directory, long cluster, long generation, List<Integer> founders, List<Integer> groups) {
+/// @param forgotten the groups of which it has deleted a replica, and with that its votes, while they went on elsewhere
+public record Identity(int format, int node, long directory, long cluster, long generation, List<Integer> founders, List<Integer> groups,
+        List<Integer> forgotten) {
     static final int FORMAT = 2;
     static final int FORMAT_WITHOUT_WATERMARKS = 1;
     private static final String CHECK = "crc32c=";
@@ -29,25 +31,32 @@ public record Identity(int format, int node, long directory, long cluster, long 
     }
 
     public Identity asFounder(List<Integer> all) {
-        return new Identity(format, node, directory, cluster, 0, all, groups);
+        return new Identity(format, node, directory, cluster, 0, all, groups, forgotten);
     }
 
     public Identity inCluster(long id, long memberGeneration) {
-        return new Identity(format, node, directory, id, memberGeneration, founders, groups);
+        return new Identity(format, node, directory, id, memberGeneration, founders, groups, forgotten);
     }
 
     public Identity withGroup(int group, boolean isThere) {
         return new Identity(format, node, directory, cluster, generation, founders,
-                Stream.concat(groups.stream().filter(other -> other != group), isThere ? Stream.of(group) : Stream.of()).sorted().toList());
+                Stream.concat(groups.stream().filter(other -> other != group), isThere ? Stream.of(group) : Stream.of()).sorted().toList(),
+                forgotten);
+    }
+
+    public Identity forgetting(int group) {
+        return new Identity(format, node, directory, cluster, generation, founders, withGroup(group, false).groups,
+                Stream.concat(forgotten.stream(), Stream.of(group)).distinct().sorted().toList());
     }
 
     Identity inCurrentFormat() {
-        return new Identity(FORMAT, node, directory, cluster, generation, founders, groups);
+        return new Identity(FORMAT, node, directory, cluster, generation, founders, groups, forgotten);
     }
 
     String text() {
         String lines = "format=" + format + "\nnode=" + node + "\ndirectory=" + directory + "\ncluster=" + cluster + "\ngeneration="
-                + generation + "\nfounders=" + text(founders) + "\ngroups=" + text(groups) + "\n";
+                + generation + "\nfounders=" + text(founders) + "\ngroups=" + text(groups) + "\n"
+                + (forgotten.isEmpty() ? "" : "forgotten=" + text(forgotten) + "\n");
         return lines + CHECK + check(lines) + "\n";
     }
 
@@ -74,7 +83,7 @@ public record Identity(int format, int node, long directory, long cluster, long 
                 .orElseThrow(() -> new IOException("it has format " + value.apply("format") + ", and this release reads up to " + FORMAT));
         return new Identity(format, Integer.parseInt(value.apply("node")), Long.parseLong(value.apply("directory")),
                 Long.parseLong(value.apply("cluster")), Long.parseLong(value.apply("generation")), numbers(value.apply("founders")),
-                numbers(value.apply("groups")));
+                numbers(value.apply("groups")), numbers(value.apply("forgotten")));
     }
 
     private static List<Integer> numbers(String text) {

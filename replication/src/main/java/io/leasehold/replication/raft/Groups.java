@@ -21,6 +21,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
@@ -67,6 +68,7 @@ public final class Groups implements AutoCloseable {
     private final ClientId client = ClientId.randomId();
     private final AtomicLong calls = new AtomicLong();
     private final Map<Integer, Running> running = new ConcurrentHashMap<>();
+    private final Set<Integer> muted = ConcurrentHashMap.newKeySet();
     private final Map<Integer, Future<?>> chores = new HashMap<>();
     /// The members that the last reconfiguration of each group aims at.
     private final Map<Integer, Set<RaftPeerId>> admitting = new HashMap<>();
@@ -107,8 +109,16 @@ public final class Groups implements AutoCloseable {
     }
 
     private void serve(int group) throws IOException {
-        running.put(group, Running.start(group, server.getDivision(Names.group(group)), data.root(), node));
+        running.put(group, Running.start(group, server.getDivision(Names.group(group)), data.root(), hasForgotten(group), node));
         startedNanos = node.clock().getAsLong();
+    }
+
+    private boolean hasForgotten(int group) {
+        return data.identity().forgotten().contains(group);
+    }
+
+    public Peers peers() {
+        return peers;
     }
 
     public Set<Integer> ids() {
@@ -130,10 +140,20 @@ public final class Groups implements AutoCloseable {
     /// Handles a message from another replica. It may block, but not for the sync of an entry.
     public CompletableFuture<byte[]> receive(int group, Request.Raft call) throws IOException {
         Running one = running.get(group);
-        if (one == null) {
+        if (one == null || muted.contains(group)) {
             throw new IOException("this node runs no replica of group " + group);
         }
         return one.inbox().receive(call);
+    }
+
+    /// Has a replica take no messages, or take them again.
+    public void mute(int group, boolean isMuted) {
+        boolean _ = isMuted ? muted.add(group) : muted.remove(group);
+    }
+
+    /// Has a replica write a snapshot soon.
+    public void snapshot(int group) {
+        Optional.ofNullable(running.get(group)).ifPresent(one -> one.replica().snapshots().want());
     }
 
     public List<Answer.Progress> progress() {
@@ -170,8 +190,9 @@ public final class Groups implements AutoCloseable {
 
     /// Sees that a replica of the group runs here.
     ///
-    /// @param founders the group's first members if this node is one of them; otherwise none, and the replica waits for a leader
-    public void ensure(int group, List<Layout.Member> founders) {
+    /// @param first the group's first members if this node is one of them; otherwise none, and the replica waits for a leader
+    public void ensure(int group, List<Layout.Member> first) {
+        List<Layout.Member> founders = hasForgotten(group) ? List.of() : first;
         Running known = running.get(group);
         // Ratis closes a replica that times out before it is a member, and does not store the first members before the first election.
         if (known == null || !known.division().getInfo().isAlive() || (!founders.isEmpty() && members(known).isEmpty())) {
@@ -202,6 +223,12 @@ public final class Groups implements AutoCloseable {
         } catch (IOException e) {
             throw failure(e);
         }
+    }
+
+    /// As [#delete], for a group that goes on without this node.
+    public void forget(int group) {
+        data.update(identity -> identity.forgetting(group));
+        delete(group);
     }
 
     private void stop(int group) throws IOException {
@@ -247,10 +274,12 @@ public final class Groups implements AutoCloseable {
         Layout.Member self = new Layout.Member(data.identity().node(), data.identity().generation(), "", 0, false);
         boolean stays = Names.peers(wanted).containsAll(Names.peers(List.of(self)));
         List<Layout.Member> next = stays ? wanted : Stream.concat(wanted.stream(), Stream.of(self)).toList();
+        Set<RaftPeerId> ids = Names.peers(next).stream().map(RaftPeer::getId).collect(Collectors.toSet());
+        Running one = running.get(group);
         if (consistsOf(group, next)) {
             handOver(group, wanted.stream().map(Layout.Member::node).toList());
-        } else {
-            admitting.put(group, Names.peers(next).stream().map(RaftPeer::getId).collect(Collectors.toSet()));
+        } else if (one != null && (members(one).containsAll(ids) || one.prepareAdmission(node.clock().getAsLong()))) {
+            admitting.put(group, ids);
             begin(group, () -> server.setConfiguration(
                     new SetConfigurationRequest(client, server.getId(), Names.group(group), calls.incrementAndGet(), Names.peers(next))));
         }

@@ -7,10 +7,13 @@ import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
@@ -26,6 +29,7 @@ final class Inbox {
     private final RaftServer.Division division;
     private final RaftServer server;
     private final Replica replica;
+    private final boolean hasForgotten;
     private final Surroundings node;
     // Guarded by this, which is held while Ratis takes an append or a piece of a snapshot.
     private CompletableFuture<?> appending = CompletableFuture.completedFuture(null);
@@ -35,10 +39,11 @@ final class Inbox {
     private record Span(long term, long first, int count) {
     }
 
-    Inbox(int group, RaftServer.Division division, Replica replica, Surroundings node) {
+    Inbox(int group, RaftServer.Division division, Replica replica, boolean hasForgotten, Surroundings node) {
         this.group = group;
         this.division = division;
         this.replica = replica;
+        this.hasForgotten = hasForgotten;
         this.node = node;
         server = division.getRaftServer();
     }
@@ -49,6 +54,10 @@ final class Inbox {
             // Each message would keep a thread.
             throw new IOException("the disk of this node hangs");
         }
+        if (hasForgotten && replica.snapshots().getLatestSnapshot() == null && division.getRaftLog().getNextIndex() == 0
+                && !admitsAnew(call)) {
+            throw new IOException("this node has deleted its replica of group " + group + ", and waits to be admitted anew");
+        }
         CompletableFuture<? extends MessageLite> reply = switch (call.method()) {
             case Transport.VOTE -> CompletableFuture.completedFuture(vote(RequestVoteRequestProto.parseFrom(call.message())));
             case Transport.APPEND -> append(Transport.limitCommit(AppendEntriesRequestProto.parseFrom(call.message())));
@@ -57,6 +66,20 @@ final class Inbox {
             default -> throw Decoder.unknown("Raft method", call.method());
         };
         return reply.thenApply(MessageLite::toByteArray);
+    }
+
+    /// A node that returns to a group has its old name, and none of its old promises. It must neither make a majority for a peer that has
+    /// missed its leaving, nor replay the entries by which it was a member. So it begins with a snapshot of a time when it was none.
+    private boolean admitsAnew(Request.Raft call) throws IOException {
+        if (call.method() != Transport.SNAPSHOT) {
+            return false;
+        }
+        InstallSnapshotRequestProto request = InstallSnapshotRequestProto.parseFrom(call.message());
+        LogEntryProto entry = request.getLastRaftConfigurationLogEntryProto();
+        RaftConfigurationProto members = entry.getConfigurationEntry();
+        return request.getSnapshotChunk().getTermIndex().getIndex() >= entry.getIndex()
+                && Stream.concat(members.getPeersList().stream(), members.getOldPeersList().stream())
+                        .noneMatch(peer -> peer.getId().equals(server.getId().toByteString()));
     }
 
     /// A node must not answer for an earlier one of its number.

@@ -14,12 +14,13 @@ import org.apache.ratis.server.raftlog.RaftLog;
 /// The parts of a replica that runs. Thread-safe.
 record Running(int group, RaftServer.Division division, Proposer proposer, Inbox inbox, Scrubber scrubber, Transfers transfers) {
     /// @param root of the data directory
-    static Running start(int group, RaftServer.Division division, Path root, Surroundings node) {
+    /// @param hasForgotten whether this node has deleted an earlier replica of the group
+    static Running start(int group, RaftServer.Division division, Path root, boolean hasForgotten, Surroundings node) {
         Replica replica = (Replica) division.getStateMachine();
         Proposer proposer = new Proposer(group, division.getRaftServer(), division.getInfo(), replica, node);
         Scrubber scrubber = new Scrubber(GroupFiles.of(root, group), replica.promises().watermark(), replica.snapshots());
         proposer.start();
-        return new Running(group, division, proposer, new Inbox(group, division, replica, node), scrubber,
+        return new Running(group, division, proposer, new Inbox(group, division, replica, hasForgotten, node), scrubber,
                 new Transfers(group, scrubber, node.clock()));
     }
 
@@ -47,6 +48,14 @@ record Running(int group, RaftServer.Division division, Proposer proposer, Inbox
         replica().snapshotIfDue(index -> {
             CompletableFuture<Long> _ = division.getRaftLog().purge(index);
         });
+    }
+
+    /// Whether the snapshot that a new member would get is as recent as [Inbox] may demand; otherwise it has one written. A replica with a
+    /// suspended object cannot write one, and must still be able to replace a member.
+    boolean prepareAdmission(long nowNanos) {
+        long members = division.getRaftConf().getLogEntryIndex();
+        return !(replica().contents() instanceof Structures structures) || structures.hasSuspendedObject()
+                || (division.getInfo().getLastAppliedIndex() >= members && replica().snapshots().cover(members, nowNanos));
     }
 
     /// Syncs the watermark if it has changed. In a probe, the catalogue's is synced in any case.

@@ -14,6 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -44,6 +45,7 @@ final class Snapshots implements StateMachineStorage {
     private static final int ENTRY_BYTES = 256;
     /// Less than the leader waits for a response.
     private static final Duration LOAD_WAIT = Duration.ofSeconds(30);
+    private static final Duration COVER_PAUSE = Duration.ofSeconds(5);
 
     private final Path directory;
     private final Path draft;
@@ -53,6 +55,7 @@ final class Snapshots implements StateMachineStorage {
     /// The latest, if that was found damaged.
     private volatile @Nullable SingleFileSnapshotInfo damaged;
     private volatile boolean isWanted;
+    private volatile OptionalLong coveringNanos = OptionalLong.empty();
     /// Completes when the snapshot that came last has been loaded.
     private volatile CompletableFuture<Void> loaded = CompletableFuture.completedFuture(null);
     private volatile boolean hasPieces;
@@ -180,6 +183,22 @@ final class Snapshots implements StateMachineStorage {
     /// Makes one due, so that it replaces the log.
     void want() {
         isWanted = true;
+    }
+
+    /// Whether the latest has an entry, which the replica has applied. If not, it makes one due, but not again soon after a failure.
+    boolean cover(long index, long nowNanos) {
+        Thread last = writer;
+        boolean isWriting = last != null && last.isAlive();
+        SingleFileSnapshotInfo known = latest;
+        if (known != null && known.getIndex() >= index) {
+            coveringNanos = OptionalLong.empty();
+            return true;
+        }
+        if (!isWriting && coveringNanos.stream().allMatch(since -> nowNanos - since > COVER_PAUSE.toNanos())) {
+            coveringNanos = OptionalLong.of(nowNanos);
+            want();
+        }
+        return false;
     }
 
     void noteEntry(int bytes) {

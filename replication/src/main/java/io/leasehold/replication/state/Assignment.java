@@ -20,6 +20,8 @@ import java.util.stream.Stream;
 final class Assignment {
     private static final int NODE_MAX = 1023;
     private static final int ADDRESS_LENGTH_MAX = 300;
+    /// A map's partitions get up to so many groups for each leader. More would move in finer steps, but share fewer syncs.
+    private static final int GROUPS_PER_LEADER = 5;
 
     private final SortedMap<Integer, Member> members = new TreeMap<>();
     private final SortedMap<Integer, Group> groups = new TreeMap<>();
@@ -94,6 +96,16 @@ final class Assignment {
         put(new Member(node, member.generation(), member.address(), member.directory(), true));
     }
 
+    void move(int id, List<Integer> from, List<Integer> to) {
+        Group group = groups.get(id);
+        if (group == null || !group.nodes().equals(from)) {
+            throw new IllegalArgumentException("group " + id + " does not exist, or something else has moved it meanwhile");
+        }
+        Preconditions.checkArgument(to.size() == from.size() && Set.copyOf(to).size() == to.size() && active().containsAll(to),
+                "group %s cannot move to the nodes %s: it needs %s of the active members %s", id, to, from.size(), active());
+        put(new Group(id, group.replicas(), to, group.holders(), group.founders(), group.slots()));
+    }
+
     void moved(int id, List<Integer> nodes) {
         Group group = groups.get(id);
         if (group != null && Set.copyOf(group.nodes()).equals(Set.copyOf(nodes))) {
@@ -117,9 +129,30 @@ final class Assignment {
     Place place(int replicas, List<Integer> candidates, Map<Integer, Long> load) {
         List<Integer> nodes = candidates.size() == replicas ? candidates
                 : leastLoaded(replicas, candidates.isEmpty() ? active() : candidates, load);
-        Group group = groups.values().stream().filter(one -> one.replicas() == replicas && one.nodes().equals(nodes)).findFirst()
-                .orElseGet(() -> new Group(++groupsMade, replicas, nodes, nodes, nodes.stream().map(node -> member(node, "")).toList(), 0));
-        put(new Group(group.id(), replicas, nodes, group.holders(), group.founders(), group.slots() + 1));
+        return slotIn(groups.values().stream().filter(one -> one.replicas() == replicas && one.nodes().equals(nodes)).findFirst()
+                .orElseGet(() -> newGroup(nodes)));
+    }
+
+    /// As [#place], for a partition. It gets a group that has no other partition of its map, while its leader may have more groups.
+    ///
+    /// @param siblings the groups of the map's earlier partitions
+    /// @param pinned the groups that no rebalancing moves
+    Place spread(int replicas, List<Integer> candidates, Map<Integer, Long> load, List<Integer> siblings, Set<Integer> pinned) {
+        List<Integer> allowed = candidates.isEmpty() ? active() : candidates;
+        List<Integer> nodes = leastLoaded(replicas, allowed, load);
+        List<Group> led = groups.values().stream().filter(one -> one.replicas() == replicas && !pinned.contains(one.id())
+                && one.nodes().getFirst().equals(nodes.getFirst()) && allowed.containsAll(one.nodes())).toList();
+        return slotIn(led.stream().min(Comparator.<Group>comparingInt(one -> Collections.frequency(siblings, one.id()))
+                        .thenComparingLong(one -> load.getOrDefault(one.id(), 0L)))
+                .filter(one -> !siblings.contains(one.id()) || led.size() >= GROUPS_PER_LEADER).orElseGet(() -> newGroup(nodes)));
+    }
+
+    private Group newGroup(List<Integer> nodes) {
+        return new Group(++groupsMade, nodes.size(), nodes, nodes, nodes.stream().map(node -> member(node, "")).toList(), 0);
+    }
+
+    private Place slotIn(Group group) {
+        put(new Group(group.id(), group.replicas(), group.nodes(), group.holders(), group.founders(), group.slots() + 1));
         return new Place(group.id(), group.slots());
     }
 

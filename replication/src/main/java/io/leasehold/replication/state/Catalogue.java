@@ -1,8 +1,11 @@
 package io.leasehold.replication.state;
 
 import com.google.common.base.Preconditions;
+import com.google.common.collect.ListMultimap;
+import com.google.common.collect.MultimapBuilder;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
 import io.leasehold.structures.internal.replicated.protocol.Decoder;
+import io.leasehold.structures.internal.replicated.protocol.Demand;
 import io.leasehold.structures.internal.replicated.protocol.Encoder;
 import io.leasehold.structures.internal.replicated.protocol.Layout;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
@@ -14,8 +17,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -28,12 +33,39 @@ public final class Catalogue extends Contents {
 
     private final NavigableMap<String, Structure> byName = new ConcurrentSkipListMap<>();
     private final Map<Place, Spec> byPlace = new ConcurrentHashMap<>();
+    /// The names of the structures whose nodes a program has chosen.
+    private final Set<String> pinned = new ConcurrentSkipListSet<>();
     private final Assignment assignment = new Assignment();
     private volatile Layout layout = Layout.UNFOUNDED;
     private volatile int groupsMade;
+    private volatile boolean isUpgraded;
 
     public Layout layout() {
         return layout;
+    }
+
+    /// Whether a member of 0.2.0 would stop at an operation.
+    public static boolean needsUpgrade(Operation operation) {
+        return operation instanceof Operation.CreateSpread || operation instanceof Operation.Move;
+    }
+
+    /// Whether the log has such an operation, so that no member is of 0.2.0.
+    public boolean isUpgraded() {
+        return isUpgraded;
+    }
+
+    /// One for each group that has structures.
+    public List<Demand> demands() {
+        ListMultimap<Integer, Spec> specs = MultimapBuilder.treeKeys().arrayListValues().build();
+        byPlace.forEach((place, spec) -> specs.put(place.group(), spec));
+        Set<Integer> fixed = pinnedGroups();
+        return specs.keySet().stream().map(group -> new Demand(group, fixed.contains(group),
+                specs.get(group).stream().filter(spec -> spec.kind().isObject()).map(Spec::type).distinct().toList())).toList();
+    }
+
+    private Set<Integer> pinnedGroups() {
+        return pinned.stream().flatMap(name -> Stream.ofNullable(byName.get(name))).flatMap(structure -> structure.places().stream())
+                .map(Place::group).collect(Collectors.toSet());
     }
 
     /// The structure in a place; `null` if it is destroyed, or this replica has not heard of it yet.
@@ -59,6 +91,9 @@ public final class Catalogue extends Contents {
 
     @Override
     Answer execute(int slot, Operation operation, Moment now) {
+        if (needsUpgrade(operation)) {
+            isUpgraded = true;
+        }
         try {
             Structure concerned = operation instanceof Operation.OnCatalogue known ? execute(known) : null;
             if (!operation.isQuery()) {
@@ -85,7 +120,17 @@ public final class Catalogue extends Contents {
             }
             case Operation.Create create -> {
                 Structure existing = byName.get(create.spec().name());
-                return existing != null ? existing : create(create);
+                return existing != null ? existing : create(create, false);
+            }
+            case Operation.CreateSpread(Operation.Create create, boolean isPinned) -> {
+                Structure structure = byName.get(create.spec().name());
+                if (structure == null) {
+                    structure = create(create, !isPinned && create.partitions() > 1);
+                    if (isPinned) {
+                        pinned.add(create.spec().name());
+                    }
+                }
+                return structure;
             }
             case Operation.Destroy(Spec.Kind kind, String name) -> {
                 return destroy(kind, name);
@@ -94,19 +139,23 @@ public final class Catalogue extends Contents {
             case Operation.Join(int node, long directory, String address) -> assignment.join(node, directory, address);
             case Operation.AddMember(int node, String address) -> assignment.add(node, address);
             case Operation.RemoveMember(int node) -> assignment.remove(node);
+            case Operation.Move(int group, List<Integer> from, List<Integer> to) -> assignment.move(group, from, to);
             case Operation.Moved(int group, List<Integer> nodes) -> assignment.moved(group, nodes);
         }
         return null;
     }
 
-    private Structure create(Operation.Create create) {
+    private Structure create(Operation.Create create, boolean isSpread) {
         Preconditions.checkArgument(byName.size() < NAMES_MAX, "the cluster has %s replicated structures already", NAMES_MAX);
         Preconditions.checkArgument(create.partitions() >= 1 && create.partitions() <= PARTITIONS_MAX, "partitions is out of range");
         assignment.checkPlaceable(create.spec().name(), create.replicas(), create.nodes());
         List<Place> places = new ArrayList<>();
         Map<Integer, Long> load = byPlace.keySet().stream().collect(Collectors.groupingBy(Place::group, Collectors.counting()));
+        Set<Integer> fixed = pinnedGroups();
         for (int i = 0; i < create.partitions(); i++) {
-            places.add(assignment.place(create.replicas(), create.nodes(), load));
+            places.add(isSpread
+                    ? assignment.spread(create.replicas(), create.nodes(), load, places.stream().map(Place::group).toList(), fixed)
+                    : assignment.place(create.replicas(), create.nodes(), load));
             load.merge(places.getLast().group(), 1L, Long::sum);
         }
         return add(new Structure(create.spec(), create.replicas(), List.copyOf(places)));
@@ -124,6 +173,7 @@ public final class Catalogue extends Contents {
             Preconditions.checkArgument(structure.spec().kind() == kind, "'%s' is %s, not %s; nothing was destroyed", name,
                     structure.spec().kind().withArticle(), kind.withArticle());
             byName.remove(name);
+            pinned.remove(name);
             structure.places().forEach(byPlace::remove);
         }
         return structure;
@@ -133,14 +183,24 @@ public final class Catalogue extends Contents {
     Image capture() {
         Encoder out = new Encoder().i32(groupsMade);
         layout.encode(out);
-        return Image.of(List.of(out.list(byName.values(), (each, structure) -> structure.encode(each)).toBytes()));
+        out.list(byName.values(), (each, structure) -> structure.encode(each));
+        // A member of 0.2.0 must be able to load it as long as it can read the log.
+        if (isUpgraded) {
+            out.list(pinned, Encoder::text);
+        }
+        return Image.of(List.of(out.toBytes()));
     }
 
     @Override
     void load(Supplier<byte[]> records) {
         Decoder.read(records.get(), in -> {
             assignment.restore(in.i32(), Layout.decode(in));
-            return in.list(Structure::decode);
+            List<Structure> structures = in.list(Structure::decode);
+            isUpgraded = in.hasMore();
+            if (isUpgraded) {
+                pinned.addAll(in.list(Decoder::text));
+            }
+            return structures;
         }).forEach(this::add);
         publish();
     }

@@ -31,6 +31,7 @@ import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.FileChunkProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
@@ -172,12 +173,15 @@ final class InboxTest {
     }
 
     private void sendPiece(String attempt, boolean isLast) {
-        CompletableFuture<byte[]> _ = send(Transport.SNAPSHOT, InstallSnapshotRequestProto.newBuilder().setServerRequest(from(1))
+        CompletableFuture<byte[]> _ = send(Transport.SNAPSHOT, piece(attempt, isLast).build());
+    }
+
+    private static InstallSnapshotRequestProto.Builder piece(String attempt, boolean isLast) {
+        return InstallSnapshotRequestProto.newBuilder().setServerRequest(from(1))
                 .setLeaderTerm(1).setSnapshotChunk(InstallSnapshotRequestProto.SnapshotChunkProto.newBuilder().setRequestId(attempt)
                         .setTermIndex(TermIndex.valueOf(1, 9).toProto()).setDone(isLast)
                         .addFileChunks(FileChunkProto.newBuilder().setFilename("sm/snapshot.1_9").setDone(isLast)
-                                .setData(ByteString.copyFromUtf8("rotten")).setFileDigest(ByteString.copyFrom(new byte[16]))))
-                .build());
+                                .setData(ByteString.copyFromUtf8("rotten")).setFileDigest(ByteString.copyFrom(new byte[16]))));
     }
 
     @Test
@@ -191,5 +195,31 @@ final class InboxTest {
         sendPiece("d", false);
         assertAcknowledged(append(1, "entry"));
         assertThat(file("tmp")).doesNotExist();
+    }
+
+    @Test
+    void aReplicaThatWasDeletedTakesNothingOfTheTimeWhenItWasAMember() {
+        disk.countDown();
+        List<Layout.Member> founders = IntStream.range(0, 3).mapToObj(node -> new Layout.Member(node, 0, "", 0, false)).toList();
+        groups.forget(GROUP);
+        groups.ensure(GROUP, founders);
+
+        assertThat(groups.progress().getFirst().voters()).isEmpty();
+        assertThatThrownBy(() -> append(1, "of a deposed leader").join()).hasMessageContaining("admitted anew");
+        assertThatThrownBy(() -> offerSnapshot(5, founders)).hasMessageContaining("admitted anew");
+        assertThatThrownBy(() -> offerSnapshot(10, founders.subList(1, 3))).hasMessageContaining("admitted anew");
+        offerSnapshot(9, founders.subList(1, 3));
+        assertThatThrownBy(() -> send(Transport.VOTE, RequestVoteRequestProto.newBuilder().setServerRequest(from(2)).build()).join())
+                .hasMessageContaining("admitted anew");
+        checkAtNextStart();
+        assertThat(data.identity().forgotten()).containsExactly(GROUP);
+    }
+
+    /// Sends the first piece of a snapshot of entry 9.
+    private void offerSnapshot(long membersIndex, List<Layout.Member> members) {
+        RaftConfigurationProto.Builder peers = RaftConfigurationProto.newBuilder();
+        Names.peers(members).forEach(peer -> peers.addPeers(peer.getRaftPeerProto()));
+        send(Transport.SNAPSHOT, piece("a", false).setLastRaftConfigurationLogEntryProto(
+                LogEntryProto.newBuilder().setIndex(membersIndex).setConfigurationEntry(peers)).build()).join();
     }
 }

@@ -1,10 +1,16 @@
 package io.leasehold.structures.internal.replicated;
 
+import com.google.common.collect.Maps;
 import io.leasehold.lease.LeaseException;
+import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
+import io.leasehold.structures.internal.replicated.protocol.Layout;
 import io.leasehold.structures.internal.replicated.protocol.Request;
 import java.time.Duration;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 
 /// Asks a node how it is.
 public final class Checkups {
@@ -21,6 +27,14 @@ public final class Checkups {
     /// Whether a node responds, and is of a later release than 0.2.0.
     public static boolean areKnownTo(Peers peers, int node, Duration timeout) {
         return ask(peers, node, timeout).filter(Answer.Health.class::isInstance).isPresent();
+    }
+
+    /// The members that run 0.2.0, or may because they do not respond. One that has never run does not count.
+    public static List<Integer> mayBeEarlier(Peers peers, Layout layout, Duration timeout) {
+        Map<Layout.Member, CompletableFuture<Boolean>> asked = Maps.toMap(layout.members(), member -> CompletableFuture.supplyAsync(
+                () -> ask(peers, member.node(), timeout).map(answer -> !(answer instanceof Answer.Health)).orElse(member.directory() != 0),
+                Threads.virtual("leasehold-peers")::start));
+        return Maps.filterValues(asked, CompletableFuture::join).keySet().stream().map(Layout.Member::node).toList();
     }
 
     private static Optional<Answer> ask(Peers peers, int node, Duration timeout) {

@@ -4,7 +4,6 @@ import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
-import io.leasehold.structures.internal.replicated.protocol.Place;
 import io.leasehold.structures.internal.replicated.protocol.Request;
 import io.leasehold.structures.internal.replicated.protocol.Response;
 import io.leasehold.structures.internal.retry.Deadline;
@@ -25,7 +24,6 @@ final class LeaderSearch {
     private static final int ROUNDS_PER_LAYOUT = 8;
     /// A caller that does not wait still gets time to connect.
     private static final long IMPATIENT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
-    private static final Duration DESCRIBE_TIMEOUT = Duration.ofMillis(300);
 
     private final Peers peers;
     private final int group;
@@ -107,9 +105,8 @@ final class LeaderSearch {
             return untried.get(random.nextInt(untried.size()));
         }
         // The group may have moved to nodes that this client has not heard of.
-        if (++rounds % ROUNDS_PER_LAYOUT == 0 || (hint >= 0 && !peers.holders(group).contains(hint))) {
-            List<Integer> members = peers.holders(Place.CATALOGUE.group());
-            peers.describe(members.get(random.nextInt(members.size())), DESCRIBE_TIMEOUT).ifPresent(status -> peers.adopt(status.layout()));
+        if (rounds++ % ROUNDS_PER_LAYOUT == 0 || (hint >= 0 && !peers.holders(group).contains(hint))) {
+            peers.refresh();
         }
         deadline.pacing().backOff(rounds - 1, PAUSE_MIN_NANOS, PAUSE_MAX_NANOS);
         tried.clear();

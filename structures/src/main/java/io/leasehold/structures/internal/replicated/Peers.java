@@ -19,11 +19,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.IntFunction;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /// What a client or a node knows of a durable cluster, and its calls to single nodes. Thread-safe.
 public final class Peers {
@@ -33,6 +36,7 @@ public final class Peers {
     private final Seeds seeds;
     private final Links links;
     private final AtomicReference<Layout> layout = new AtomicReference<>(Layout.UNFOUNDED);
+    private final Set<Integer> refreshing = ConcurrentHashMap.newKeySet();
     private volatile long cluster;
 
     /// The nodes that are known without the catalogue. Their addresses come first, because a client may reach a node by another address
@@ -94,6 +98,28 @@ public final class Peers {
     public List<Integer> holders(int group) {
         List<Integer> listed = layout().holders(group);
         return listed.isEmpty() ? seeds.nodes.get() : listed;
+    }
+
+    /// The members, and the seeds that the layout lacks. All of its members may have been replaced by those.
+    public List<Integer> known() {
+        return Stream.concat(layout().holders(Place.CATALOGUE.group()).stream(), seeds.nodes.get().stream()).distinct().toList();
+    }
+
+    /// Asks all known nodes for a newer layout, in the background, since those that have left may be silent.
+    void refresh() {
+        for (int node : known()) {
+            if (refreshing.add(node)) {
+                Threads.virtual("leasehold-peers").start(() -> {
+                    try {
+                        describe(node, DESCRIBE_TIMEOUT).ifPresent(status -> adopt(status.layout()));
+                    } catch (IllegalStateException _) {
+                        // The program has closed its session.
+                    } finally {
+                        refreshing.remove(node);
+                    }
+                });
+            }
+        }
     }
 
     /// The link to a node; see [Links#to].

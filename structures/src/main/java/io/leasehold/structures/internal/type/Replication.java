@@ -58,11 +58,21 @@ public record Replication(Session session, ClusterClient client) {
             requireNoVolatile(spec.name(), spec.kind());
             requireType(client.peers(), spec);
             List<Integer> candidates = settings.nodes().isEmpty() ? responding(client.peers(), replicas) : settings.nodes();
-            Answer.Listing created = client.onCatalogue(new Operation.Create(spec, replicas, candidates, settings.partitions()), deadline);
+            Answer.Listing created = create(new Operation.Create(spec, replicas, candidates, settings.partitions()),
+                    !settings.nodes().isEmpty(), deadline);
             // This entry tells the followers that the last is committed, so they start their replicas without waiting for a heartbeat.
             find("", deadline);
             return created.structure();
         });
+    }
+
+    private Answer.Listing create(Operation.Create create, boolean isPinned, Deadline deadline) {
+        try {
+            return client.onCatalogue(new Operation.CreateSpread(create, isPinned), deadline);
+        } catch (IllegalArgumentException _) {
+            // A member may be of 0.2.0. If the request itself is wrong, this fails in the same way.
+            return client.onCatalogue(create, deadline);
+        }
     }
 
     /// The active members that respond, if some do not and these suffice; otherwise none, which leaves the choice to the catalogue.

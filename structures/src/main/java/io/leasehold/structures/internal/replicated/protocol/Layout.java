@@ -38,6 +38,11 @@ public record Layout(long cluster, long version, List<Member> members, List<Grou
     /// @param founders those that it began with
     /// @param slots how many it has given out
     public record Group(int id, int replicas, List<Integer> nodes, List<Integer> holders, List<Member> founders, int slots) {
+        /// Whether a node that it is to leave may still have it.
+        public boolean isMoving() {
+            return holders.size() > nodes.size();
+        }
+
         static Group decode(Decoder in) {
             return new Group(in.i32(), in.i32(), in.list(Decoder::i32), in.list(Decoder::i32), in.list(Member::decode), in.i32());
         }

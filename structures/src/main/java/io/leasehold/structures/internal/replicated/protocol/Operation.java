@@ -45,6 +45,20 @@ public sealed interface Operation {
     ///
     /// @param nodes those that are to hold it, or more for the catalogue to choose from; empty for all
     record Create(Spec spec, int replicas, List<Integer> nodes, int partitions) implements OnCatalogue {
+        private static Create decodeFields(Decoder in) {
+            return new Create(Spec.decode(in), in.i32(), in.list(Decoder::i32), in.i32());
+        }
+
+        private Encoder encodeFields(Encoder out) {
+            spec.encode(out);
+            return out.i32(replicas).list(nodes, Encoder::i32).i32(partitions);
+        }
+    }
+
+    /// As [Create], with a group for each partition, so that they can move one by one. A member of 0.2.0 cannot apply it.
+    ///
+    /// @param isPinned whether the program has chosen the nodes, so that no rebalancing may change them
+    record CreateSpread(Create create, boolean isPinned) implements OnCatalogue {
     }
 
     /// Frees a name, and lists what it meant.
@@ -65,6 +79,10 @@ public sealed interface Operation {
 
     /// Has a member's replicas move to others, after which it is a member no more.
     record RemoveMember(int node) implements OnCatalogue {
+    }
+
+    /// Has a group move to the nodes `to`, if it is still meant to have the nodes `from`. A member of 0.2.0 cannot apply it.
+    record Move(int group, List<Integer> from, List<Integer> to) implements OnCatalogue {
     }
 
     /// Reports that a group consists of `nodes` and no others.
@@ -143,13 +161,15 @@ public sealed interface Operation {
         int code = in.u8();
         return switch (code) {
             case 1 -> new Find(in.text());
-            case 2 -> new Create(Spec.decode(in), in.i32(), in.list(Decoder::i32), in.i32());
+            case 2 -> Create.decodeFields(in);
             case 3 -> new Destroy(Spec.Kind.of(in.u8()), in.text());
             case 4 -> new Found(in.i64(), in.list(Layout.Member::decode));
             case 5 -> new Join(in.i32(), in.i64(), in.text());
             case 6 -> new AddMember(in.i32(), in.text());
             case 7 -> new RemoveMember(in.i32());
             case 8 -> new Moved(in.i32(), in.list(Decoder::i32));
+            case 9 -> new CreateSpread(Create.decodeFields(in), in.bool());
+            case 10 -> new Move(in.i32(), in.list(Decoder::i32), in.list(Decoder::i32));
             case 16 -> new Drop();
             case 17 -> new Edits(batch(in, Edit::decode));
             case 18 -> new Count();
@@ -185,16 +205,15 @@ public sealed interface Operation {
     default void encode(Encoder out) {
         switch (this) {
             case Find find -> out.u8(1).text(find.name);
-            case Create create -> {
-                create.spec.encode(out.u8(2));
-                out.i32(create.replicas).list(create.nodes, Encoder::i32).i32(create.partitions);
-            }
+            case Create create -> create.encodeFields(out.u8(2));
             case Destroy destroy -> out.u8(3).u8(destroy.kind.code).text(destroy.name);
             case Found found -> out.u8(4).i64(found.cluster).list(found.members, (each, member) -> member.encode(each));
             case Join join -> out.u8(5).i32(join.node).i64(join.directory).text(join.address);
             case AddMember add -> out.u8(6).i32(add.node).text(add.address);
             case RemoveMember remove -> out.u8(7).i32(remove.node);
             case Moved moved -> out.u8(8).i32(moved.group).list(moved.nodes, Encoder::i32);
+            case CreateSpread spread -> spread.create.encodeFields(out.u8(9)).bool(spread.isPinned);
+            case Move move -> out.u8(10).i32(move.group).list(move.from, Encoder::i32).list(move.to, Encoder::i32);
             case Drop _ -> out.u8(16);
             case Edits edits -> out.u8(17).list(edits.edits, (each, edit) -> edit.encode(each));
             case Count _ -> out.u8(18);

@@ -35,6 +35,11 @@ public record Request(long cluster, int group, Body body) {
     public record Names(String after) implements Body {
     }
 
+    /// Asks the leader of the catalogue what the groups that have structures need of their nodes: `Data`, a list of [Demand]. It is refused
+    /// whenever an [Operation.Move] would be.
+    public record Demands() implements Body {
+    }
+
     /// Carries a message between the replicas of a group: `Data`.
     @SuppressWarnings("ArrayRecordComponent") // It is not copied, and no code compares requests.
     public record Raft(int method, byte[] message) implements Body {
@@ -81,6 +86,7 @@ public record Request(long cluster, int group, Body body) {
             case 7 -> new Query(in.i32(), in.bool(), in.bytes());
             case 8 -> new Types();
             case 9 -> new Checkup();
+            case 11 -> new Demands();
             default -> throw Decoder.unknown("request", code);
         };
     }
@@ -93,6 +99,7 @@ public record Request(long cluster, int group, Body body) {
             case Await await -> out.u8(3).i32(await.slot).bool(await.forRoom);
             case Describe _ -> out.u8(4);
             case Raft raft -> out.u8(5).u8(raft.method).bytes(raft.message);
+            case Demands _ -> out.u8(11);
             case Names names -> out.u8(6).text(names.after);
             case Query query -> out.u8(7).i32(query.slot).bool(query.trustsClocks).bytes(query.operation);
             case Types _ -> out.u8(8);
