@@ -80,7 +80,7 @@ public final class LeaseholdMain implements Callable<Integer> {
     static CommandLine commandLine() {
         CommandLine line = new CommandLine(new LeaseholdMain());
         PROGRAMS.forEach(program -> line.addSubcommand(program.spec()));
-        for (Class<?> commands : List.of(NameCommands.class, EntryCommands.class, DumpCommands.class)) {
+        for (Class<?> commands : List.of(NameCommands.class, EntryCommands.class, DumpCommands.class, MoveCommands.class)) {
             for (Method method : CommandLine.getCommandMethods(commands, null)) {
                 line.addSubcommand(CommandSpec.forAnnotatedObject(method));
             }

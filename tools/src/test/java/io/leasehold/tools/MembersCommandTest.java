@@ -94,6 +94,27 @@ final class MembersCommandTest {
                 .extracting(member -> member.get("node").getAsInt()).containsExactly(1, 2, 3);
     }
 
+    @Test
+    void aMemberIsDrained_unlessAGroupWouldLackAReplica() {
+        List.of(0, 1).forEach(node -> start(node, 2));
+        Shell shell = new Shell(addresses.get(0) + "," + addresses.get(1));
+        try (Leasehold client = Leasehold.connect(shell.nodes().toString())) {
+            var single = client.counter("single").timeout(LONG).replicasOn(0).open();
+            single.set(7);
+            client.counter("double").timeout(LONG).replicas(2).open().set(1);
+
+            assertThat(shell.ok("rebalance")).contains("group 1 was put on its nodes by replicasOn", "no group needs to move");
+            shell.fails(1, "group 2 would lack a replica", "drain", 0);
+            shell.fails(2, "node 7 is no member", "drain", 7);
+            shell.fails(2, "--wait -1", "drain", 0, "--wait", -1);
+            client.destroyCounter("double");
+
+            assertThat(shell.ok("drain", 0)).contains("group 1 has moved (1 of 1)", "node 0 is no member any more");
+            assertThat(nodes.getFirst().whenEnded()).succeedsWithin(LONG);
+            assertThat(single.incrementAndGet()).isEqualTo(8);
+        }
+    }
+
     @Tag("long")
     @Test
     void aMemberIsRemovedThroughItself() {

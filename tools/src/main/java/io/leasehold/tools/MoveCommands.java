@@ -1,0 +1,63 @@
+package io.leasehold.tools;
+
+import com.google.common.base.Preconditions;
+import io.leasehold.structures.GroupMoves;
+import io.leasehold.structures.Leasehold;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/// The commands that move data between the nodes of a cluster.
+final class MoveCommands {
+    private static final String REPEATABLE = "Clients go on working meanwhile. If it is interrupted, nothing is lost: run it again.";
+
+    private MoveCommands() {
+    }
+
+    /// The option that both have.
+    static final class Wait {
+        @Option(names = "--wait", paramLabel = "SECONDS", defaultValue = "300",
+                description = "how long one replicated group may take to move (default: ${DEFAULT-VALUE})")
+        private int seconds;
+
+        /// Empty unless the nodes are durable.
+        Optional<GroupMoves> groups(Leasehold client, Client io) {
+            Preconditions.checkArgument(seconds >= 0, "--wait %s is negative", seconds);
+            return client.session().isDurable() ? Optional.of(GroupMoves.of(client, Duration.ofSeconds(seconds), progress(io)))
+                    : Optional.empty();
+        }
+    }
+
+    @Command(name = "rebalance", mixinStandardHelpOptions = true,
+            description = {"Spreads partitions, replicas and leaders evenly over the nodes, as after one was added.", REPEATABLE})
+    static int rebalance(@Mixin Client io, @Mixin Wait wait) throws IOException, InterruptedException {
+        return io.run(client -> {
+            Optional<GroupMoves> groups = wait.groups(client, io);
+            groups.ifPresent(GroupMoves::checkRebalance);
+            groups.ifPresent(GroupMoves::rebalance);
+            return ExitStatus.OK;
+        });
+    }
+
+    @Command(name = "drain", mixinStandardHelpOptions = true,
+            description = {"Moves all that a node holds to the others, and takes it out of the cluster.", REPEATABLE})
+    static int drain(@Mixin Client io, @Mixin Wait wait, @Parameters(paramLabel = "N", description = "the number of the node") int node)
+            throws IOException, InterruptedException {
+        return io.run(client -> {
+            Optional<GroupMoves> groups = wait.groups(client, io);
+            groups.ifPresent(moves -> moves.checkDrain(node));
+            groups.ifPresent(moves -> moves.drain(node));
+            return ExitStatus.OK;
+        });
+    }
+
+    private static Consumer<String> progress(Client io) {
+        return line -> io.printAfterChange(Map.of("progress", line), 1);
+    }
+}
