@@ -51,7 +51,7 @@ final class TortureMain implements Callable<Integer> {
     private @Nullable Integer replicas;
 
     @Option(names = "--strikes", paramLabel = "STRIKE", split = ",",
-            description = "with --replicas, what may happen in a round: the families process, disk and power, or single strikes such as "
+            description = "with --replicas, what may happen in a round: the families process, move, disk and power, or strikes such as "
                     + "leader-killed. Disk and power need Linux and gcc (default: all on Linux, otherwise process)")
     private List<String> strikes = List.of();
 

@@ -15,7 +15,9 @@ final class Network implements AutoCloseable {
     /// By caller, then by callee. A node's own entry is its address in the catalogue, which all others fall back on.
     private final List<List<Relay>> relays = new ArrayList<>();
 
-    Network(int nodes) throws IOException {
+    /// It also has routes for one more node, the spare, which is a member only while a group moves.
+    Network(int founders) throws IOException {
+        int nodes = founders + 1;
         ports = IntStream.range(0, nodes).mapToObj(_ -> Ports.unused()).toList();
         for (int from = 0; from < nodes; from++) {
             relays.add(new ArrayList<>());
@@ -25,28 +27,33 @@ final class Network implements AutoCloseable {
         }
     }
 
+    int spare() {
+        return ports.size() - 1;
+    }
+
     int port(int node) {
         return ports.get(node);
     }
 
-    /// The addresses at which the nodes listen.
+    /// The addresses at which the founders listen.
     List<String> addresses() {
-        return ports.stream().map(port -> "127.0.0.1:" + port).toList();
+        return ports.stream().limit(spare()).map(port -> "127.0.0.1:" + port).toList();
     }
 
     /// The list of members that a node is started with.
     List<String> membersOf(int node) {
-        return relays.get(node).stream().map(Relay::address).toList();
+        return relays.get(node).stream().limit(Math.max(spare(), node + 1)).map(Relay::address).toList();
     }
 
-    /// Breaks the routes from each caller to each callee that `isBroken` selects, and those through the catalogue's addresses.
+    /// Breaks the routes from each caller to each callee that `isBroken` selects, and those through the catalogue's addresses. All reach
+    /// the spare by that address alone, so it breaks only if `isBroken` selects the spare's route to itself.
     ///
     /// @param isSilent whether bytes are delayed until [#heal()]; otherwise connections are closed
     void partition(BiPredicate<Integer, Integer> isBroken, boolean isSilent) {
         for (int from = 0; from < ports.size(); from++) {
             for (int to = 0; to < ports.size(); to++) {
                 Relay relay = relays.get(from).get(to);
-                if (from == to || (isBroken.test(from, to) && !isSilent)) {
+                if ((from == to && from != spare()) || (isBroken.test(from, to) && !isSilent)) {
                     relay.cut();
                 } else if (isBroken.test(from, to)) {
                     relay.hold();

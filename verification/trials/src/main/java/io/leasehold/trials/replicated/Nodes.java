@@ -7,6 +7,7 @@ import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.Link;
+import io.leasehold.structures.GroupMoves;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.Members;
 import io.leasehold.testkit.Await;
@@ -44,7 +45,7 @@ final class Nodes implements AutoCloseable {
     /// Asking more often takes processor time from a node that starts.
     private static final Duration POLL = Duration.ofMillis(50);
     /// The group of the structures that lie on [#all()].
-    private static final int GROUP = 1;
+    static final int GROUP = 1;
     /// A replica that is fewer entries behind has caught up, since writes go on.
     private static final int LAG_MAX = 50;
 
@@ -60,6 +61,7 @@ final class Nodes implements AutoCloseable {
     private final Map<Integer, Child> children = new TreeMap<>();
     private final List<Leasehold> clients = new ArrayList<>();
     private @Nullable Members members;
+    private @Nullable GroupMoves moves;
 
     /// Starts no process yet.
     ///
@@ -69,7 +71,7 @@ final class Nodes implements AutoCloseable {
         this.count = count;
         classPath = mutant.classPath(root.resolve("mutant"));
         this.slowness = slowness;
-        for (int node = 0; node < count; node++) {
+        for (int node = 0; node <= count; node++) {
             disks.add(new Disk(root.resolve("disk-" + node)));
         }
         network = new Network(count);
@@ -184,10 +186,20 @@ final class Nodes implements AutoCloseable {
     /// Removes a member, alive or dead, and adds a node with an empty directory in its place.
     void replace(int node) throws IOException {
         members().remove(node);
+        wipe(node);
+        add(node);
+    }
+
+    /// Waits until a member that was removed has stopped, and deletes its directory.
+    void wipe(int node) throws IOException {
         awaitMembers("node " + node + " has left and stopped",
                 list -> list.stream().noneMatch(member -> member.node() == node) && !child(node).isAlive());
         MoreFiles.deleteRecursively(directory(node), RecursiveDeleteOption.ALLOW_INSECURE);
         disk(node).medium().syncAll();
+    }
+
+    /// Starts a node with an empty directory, and admits it.
+    void add(int node) throws IOException {
         start(node);
         members().add(node, network.membersOf(node).get(node));
     }
@@ -207,6 +219,13 @@ final class Nodes implements AutoCloseable {
             members = connect(TCP).members();
         }
         return members;
+    }
+
+    GroupMoves moves() {
+        if (moves == null) {
+            moves = GroupMoves.of(connect(TCP), HANG, _ -> { });
+        }
+        return moves;
     }
 
     /// Waits until what the members say of themselves meets a condition.

@@ -25,6 +25,11 @@ public enum Strike {
     LEADER_REPLACED(Family.PROCESS),
     FOLLOWER_REPLACED(Family.PROCESS),
     ALL_KILLED(Family.PROCESS),
+    /// The group moves to a further member and back, and each time a node is struck on the way.
+    MOVE_PAUSED(Family.MOVE),
+    MOVE_ISOLATED(Family.MOVE),
+    MOVE_KILLED(Family.MOVE),
+    MOVE_ALL_KILLED(Family.MOVE),
     SYNC_SLOW(Family.DISK),
     LEADER_SYNC_HUNG(Family.DISK),
     FOLLOWER_SYNC_HUNG(Family.DISK),
@@ -46,7 +51,7 @@ public enum Strike {
     /// The second loss comes while the nodes recover from the first.
     POWER_LOST_TWICE(Family.POWER);
 
-    private enum Family { PROCESS, DISK, POWER }
+    private enum Family { PROCESS, MOVE, DISK, POWER }
 
     private final Family family;
 
@@ -60,11 +65,12 @@ public enum Strike {
     public static Set<Strike> named(List<String> names) {
         boolean isLinux = "Linux".equals(System.getProperty("os.name"));
         Set<Strike> chosen = EnumSet.noneOf(Strike.class);
-        for (String name : names.isEmpty() ? isLinux ? List.of("process", "disk", "power") : List.of("process") : names) {
+        for (String name : names.isEmpty() ? isLinux ? List.of("process", "move", "disk", "power") : List.of("process", "move")
+                : names) {
             String constant = Ascii.toUpperCase(name.strip()).replace('-', '_');
             List<Strike> meant = Stream.of(values()).filter(one -> one.name().equals(constant) || one.family.name().equals(constant))
                     .toList();
-            Preconditions.checkArgument(!meant.isEmpty(), "strikes has no `%s`; choose among process, disk, power and %s", name,
+            Preconditions.checkArgument(!meant.isEmpty(), "strikes has no `%s`; choose among process, move, disk, power and %s", name,
                     List.of(values()));
             Preconditions.checkArgument(isLinux || !meant.getFirst().needsDisks(), "strikes %s needs Linux", name);
             chosen.addAll(meant);
@@ -73,7 +79,7 @@ public enum Strike {
     }
 
     boolean needsDisks() {
-        return family != Family.PROCESS;
+        return family == Family.DISK || family == Family.POWER;
     }
 
     /// Whether it neither starts a JVM nor waits for a snapshot, which take most of a round.
@@ -94,6 +100,10 @@ public enum Strike {
             case LEADER_CUT_ONE_WAY, FOLLOWER_CUT_ONE_WAY -> ProcessFaults.partition(round, this == LEADER_CUT_ONE_WAY, true);
             case LEADER_REPLACED, FOLLOWER_REPLACED -> ProcessFaults.replace(round, this == LEADER_REPLACED);
             case ALL_KILLED -> ProcessFaults.killAll(round);
+            case MOVE_PAUSED -> MoveFault.PAUSE.strike(round);
+            case MOVE_ISOLATED -> MoveFault.ISOLATION.strike(round);
+            case MOVE_KILLED -> MoveFault.KILL.strike(round);
+            case MOVE_ALL_KILLED -> MoveFault.KILL_OF_ALL.strike(round);
             case SYNC_SLOW -> DiskFaults.slowDown(round);
             case LEADER_SYNC_HUNG, FOLLOWER_SYNC_HUNG -> DiskFaults.hang(round, this == LEADER_SYNC_HUNG);
             case SYNC_FAILED -> DiskFaults.fail(round, Disk::failSyncs);
