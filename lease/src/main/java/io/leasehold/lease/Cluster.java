@@ -1,6 +1,7 @@
 package io.leasehold.lease;
 
 import com.google.common.collect.Lists;
+import io.leasehold.lease.internal.client.session.KnownMembers;
 import io.leasehold.lease.internal.membership.RegistryView;
 import io.leasehold.lease.internal.time.SystemClock;
 import io.leasehold.rdma.EndpointAddress;
@@ -196,6 +197,10 @@ public final class Cluster implements AutoCloseable {
     /// See [#setIdleTimeout].
     public Duration idleTimeout() {
         return idleTimeout;
+    }
+
+    KnownMembers.Seeds seeds() {
+        return new KnownMembers.Seeds(this::members, board == null, idleTimeout);
     }
 
     /// Has `listener` run after every change of [#members()], on the thread that watches the board: it must be quick.

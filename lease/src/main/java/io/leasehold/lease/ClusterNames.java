@@ -3,12 +3,17 @@ package io.leasehold.lease;
 import io.leasehold.lease.internal.client.session.SessionNodes;
 import io.leasehold.lease.internal.names.ReservedNames;
 import io.leasehold.lease.internal.time.SystemClock;
+import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.IntFunction;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// Opens, makes and frees the named things of a cluster by its [Catalogue]. Thread-safe.
@@ -41,22 +46,47 @@ final class ClusterNames {
     ///        claim to the name; `null` not to make it
     /// @throws NoSuchNameException if there is none and it is not to be made
     <T> T open(Kind<T> kind, String name, @Nullable Placement placement) {
-        long deadlineNanos = nodes.at(Catalogue.NODE).deadline();
+        return find(kind, name, placement).thing;
+    }
+
+    /// See [Session#register].
+    String register(Kind<?> kind, String name) {
+        return ReservedNames.local(name, settle(kind, name, null).word);
+    }
+
+    private record Found<T>(long word, Place place, T thing) {
+    }
+
+    private <T> Found<T> find(Kind<T> kind, String name, @Nullable Placement placement) {
+        long word = catalogue.glance(Catalogue.key(kind.name, name));
+        Found<T> found = word == 0 ? null : follow(kind, name, word);
+        return found != null ? found : settle(kind, name, placement);
+    }
+
+    /// Asks all registrars, and has them agree.
+    private <T> Found<T> settle(Kind<T> kind, String name, @Nullable Placement placement) {
+        long deadlineNanos = nodes.any().deadline();
+        Found<T> own = null;
         for (int attempts = 1;; attempts++) {
-            Catalogue.Entry entry = find(kind, name, placement != null);
-            if (entry.isSet()) {
-                try {
-                    return kind.open.apply(parts.apply(entry.node()), ReservedNames.local(name, entry.word()));
-                } catch (NoSuchNameException e) {
-                    if (placement == null) {
-                        throw new NoSuchNameException("there is no " + kind.name() + " '" + name + "': it was freed, or lost when node "
-                                + entry.node() + " was started anew");
-                    }
+            Catalogue.Poll poll = catalogue.poll(Catalogue.key(kind.name, name));
+            List<Found<T>> live = poll.words().stream().map(word -> follow(kind, name, word)).filter(Objects::nonNull).toList();
+            if (live.isEmpty()) {
+                catalogue.requireEnough(poll);
+                if (placement == null) {
+                    throw poll.words().isEmpty() ? noSuchName(kind, name) : new NoSuchNameException("there is no " + kind.name + " '" + name
+                            + "': it was freed, or lost when node " + Catalogue.node(poll.words().getFirst()) + " was started anew");
                 }
-            }
-            T made = make(kind, name, placement, entry);
-            if (made != null) {
-                return made;
+                own = make(kind, name, placement);
+                if (propose(kind, poll, own)) {
+                    poll.words().forEach(lost -> sweepParts(kind, name, lost));
+                    return own;
+                }
+            } else if (catalogue.agree(poll, live.getFirst().word, live.stream().skip(1).map(Found::word).collect(Collectors.toSet()),
+                    () -> { })) {
+                if (own != null && own.word != live.getFirst().word) {
+                    sweep(kind, own.place.node, own.place.local);
+                }
+                return own != null && own.word == live.getFirst().word ? own : live.getFirst();
             }
             // The first attempt may have spent the time on a dead node, and the second finds what the winner has created.
             if (attempts > 1 && SystemClock.NANOS.getAsLong() - deadlineNanos > 0) {
@@ -66,31 +96,72 @@ final class ClusterNames {
         }
     }
 
-    /// Makes it, and has the name mean it.
+    /// Once a registrar has the word, another client may make it count, so the thing has to stay.
+    private boolean propose(Kind<?> kind, Catalogue.Poll poll, Found<?> made) {
+        AtomicBoolean isEntered = new AtomicBoolean();
+        try {
+            return catalogue.agree(poll, made.word, Set.of(), () -> isEntered.set(true));
+        } finally {
+            if (!isEntered.get()) {
+                sweep(kind, made.place.node, made.place.local);
+            }
+        }
+    }
+
+    /// Opens what a word leads to, or else a registrar's copy of it.
     ///
-    /// @return `null` if the name means something else by now
-    private <T> @Nullable T make(Kind<T> kind, String name, Placement placement, Catalogue.Entry entry) {
+    /// @return `null` if it is gone
+    private <T> @Nullable Found<T> follow(Kind<T> kind, String name, long word) {
+        Place home = new Place(Catalogue.node(word), ReservedNames.local(name, word));
+        List<Place> places = new ArrayList<>();
+        if (kind.isSpread) {
+            nodes.roster().registrars().stream().filter(nodes.numbers()::contains)
+                    .forEach(node -> places.add(new Place(node, ReservedNames.piece(home.local, 0))));
+        }
+        places.addFirst(home);
+        Set<Place> well = places.stream().filter(place -> nodes.seemsWell(place.node)).collect(Collectors.toSet());
+        places.sort(Comparator.comparing(place -> !well.contains(place)));
+        NodeUnavailableException failure = null;
+        for (Place place : places) {
+            try {
+                if (!nodes.roster().hasLeft(place.node)) {
+                    T thing = kind.open.apply(parts.apply(place.node), place.local);
+                    if (place.equals(home) || isFinished((RemoteHeap) thing)) {
+                        return new Found<>(word, place, thing);
+                    }
+                }
+            } catch (NoSuchNameException _) {
+                // Most heaps have no copies.
+            } catch (NodeUnavailableException e) {
+                failure = place.equals(home) ? e : failure;
+            }
+        }
+        if (failure == null) {
+            return null;
+        }
+        nodes.roster().refresh();
+        throw failure;
+    }
+
+    private static boolean isFinished(RemoteHeap copy) {
+        long[] first = new long[1];
+        try (Lease lease = copy.leaseChunk(copy.root(), Set.of(AccessRight.READ), Catalogue.TERM, Catalogue.TERM)) {
+            lease.read(0, MemorySegment.ofArray(first));
+        }
+        return first[0] != 0;
+    }
+
+    /// Makes it, under a word that no registrar has yet.
+    private <T> Found<T> make(Kind<T> kind, String name, Placement placement) {
         LeaseException failure = null;
         for (int node : order(name, placement)) {
             long word = catalogue.word(node);
-            T made;
+            Place place = new Place(node, ReservedNames.local(name, word));
             try {
-                made = kind.create.apply(parts.apply(node), ReservedNames.local(name, word));
+                return new Found<>(word, place, kind.create.apply(parts.apply(node), place.local));
             } catch (CapacityException | NodeUnavailableException e) {
                 failure = failure == null ? e : failure;
-                continue;
             }
-            boolean isMine = catalogue.swap(entry, word);
-            if (isMine && entry.isSet()) {
-                sweepParts(kind, name, entry.word());
-            } else if (!isMine) {
-                sweep(kind, node, ReservedNames.local(name, word));
-            }
-            return isMine ? made : null;
-        }
-        if (!entry.isSet() && failure instanceof CapacityException) {
-            // The node frees an empty entry after a swap, and each name that was refused would otherwise use one up.
-            catalogue.swap(entry, 0);
         }
         throw failure != null ? failure : new NodeUnavailableException("the cluster has no memory node for '" + name + "'");
     }
@@ -113,18 +184,31 @@ final class ClusterNames {
     /// @param destroy destroys it at the node to which the name leads, by its name there
     /// @throws NoSuchNameException if it meant nothing
     <T> void free(Kind<T> kind, String name, BiConsumer<Session, String> destroy) {
-        Catalogue.Entry entry = find(kind, name, false);
-        boolean isDestroyed = destroyIfReachable(kind, entry.node(), ReservedNames.local(name, entry.word()), destroy);
-        sweepParts(kind, name, entry.word());
-        try {
-            if (!catalogue.swap(entry, 0) && !isDestroyed) {
-                throw noSuchName(kind, name);
+        Catalogue.Poll poll = catalogue.poll(Catalogue.key(kind.name, name));
+        catalogue.requireEnough(poll);
+        boolean isFreed = false;
+        for (long word : poll.words()) {
+            Place place = new Place(Catalogue.node(word), ReservedNames.local(name, word));
+            boolean isDestroyed = destroyIfReachable(kind, place.node, place.local, destroy);
+            for (Catalogue.Entry entry : kind.isSpread ? poll.entries() : List.<Catalogue.Entry>of()) {
+                isDestroyed |= destroyIfReachable(kind, entry.registrar(), ReservedNames.piece(place.local, 0),
+                        isDestroyed ? kind.destroy : destroy);
             }
-        } catch (LeaseException e) {
-            if (!isDestroyed) {
-                throw e;
+            sweepParts(kind, name, word);
+            isFreed |= isDestroyed;
+        }
+        for (Catalogue.Entry entry : poll.entries()) {
+            try {
+                isFreed |= entry.word() != 0 && catalogue.swap(entry, 0);
+            } catch (LeaseException e) {
+                if (!isFreed) {
+                    throw e;
+                }
+                LOG.log(System.Logger.Level.DEBUG, "the catalogue keeps an entry for '" + name + "', which leads to nothing", e);
             }
-            LOG.log(System.Logger.Level.DEBUG, "the catalogue keeps an entry for '" + name + "', which leads to nothing", e);
+        }
+        if (!isFreed) {
+            throw noSuchName(kind, name);
         }
     }
 
@@ -151,34 +235,32 @@ final class ClusterNames {
 
     /// Where the thing is that `name` means, and what it is called there.
     Place place(Kind<?> kind, String name) {
-        Catalogue.Entry entry = find(kind, name, false);
-        return new Place(entry.node(), ReservedNames.local(name, entry.word()));
+        return find(kind, name, null).place;
     }
 
     /// A node, and a name there.
     record Place(int node, String local) {
     }
 
-    /// What the catalogue says of a name; set, unless it is to be made.
-    private Catalogue.Entry find(Kind<?> kind, String name, boolean create) {
-        try {
-            Catalogue.Entry entry = catalogue.find(kind.name(), name, create);
-            if (entry.isSet() || create) {
-                return entry;
-            }
-        } catch (NoSuchNameException e) {
-            // There never was such a name.
-        }
-        throw noSuchName(kind, name);
-    }
-
     /// Destroys the parts on other nodes, after what the word leads to: without that nobody makes another part.
     private <T> void sweepParts(Kind<T> kind, String name, long word) {
-        int first = Catalogue.node(word);
+        String local = ReservedNames.local(name, word);
         for (int node : kind.isSpread() ? nodes.numbers() : List.<Integer>of()) {
-            if (node != first) {
-                sweep(kind, node, ReservedNames.local(name, word));
+            if (node != Catalogue.node(word)) {
+                sweep(kind, node, local);
             }
+            piecesAt(node, local).forEach(piece -> sweep(kind, node, piece));
+        }
+    }
+
+    private List<String> piecesAt(int node, String local) {
+        try {
+            return !nodes.seemsWell(node) || !nodes.roster().offersMoves(node) ? List.of() : parts.apply(node).names().stream()
+                    .filter(entry -> entry.kind() == AccessPolicy.Kind.HEAP).map(NameEntry::name)
+                    .filter(other -> ReservedNames.ownerOf(other).filter(local::equals).isPresent()).toList();
+        } catch (LeaseException e) {
+            LOG.log(System.Logger.Level.DEBUG, "node " + node + " may keep pieces of '" + local + "'", e);
+            return List.of();
         }
     }
 

@@ -3,6 +3,7 @@ package io.leasehold.lease;
 import com.google.common.base.Preconditions;
 import io.leasehold.lease.call.CallProvider;
 import io.leasehold.lease.internal.membership.Registration;
+import io.leasehold.lease.internal.names.Listing;
 import io.leasehold.lease.internal.node.NodeControl;
 import io.leasehold.lease.internal.node.fabric.NodeFabric;
 import io.leasehold.lease.internal.node.grant.ControlConnection;
@@ -16,6 +17,7 @@ import java.lang.System.Logger.Level;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
@@ -137,6 +139,15 @@ public final class MemoryNode implements AutoCloseable {
     /// The memory that the node owns, in bytes.
     public long memoryBytes() {
         return options.memoryBytes();
+    }
+
+    /// Has the node tell its clients of a member, unless it knows a later `generation` of that.
+    ///
+    /// @param isActive false while the member is leaving
+    /// @param at its address; empty once it has left
+    @InternalApi
+    public void announce(int member, long generation, boolean isActive, String at) {
+        control.learn(List.of(Listing.first(member, generation, isActive, at)));
     }
 
     /// Where sessions connect to.

@@ -2,9 +2,11 @@ package io.leasehold.lease;
 
 import io.leasehold.lease.call.Caller;
 import io.leasehold.lease.internal.client.control.ControlCall;
+import io.leasehold.lease.internal.client.session.HeldSeal;
 import io.leasehold.lease.internal.client.session.Identity;
 import io.leasehold.lease.internal.client.session.ResumableSession;
 import io.leasehold.lease.internal.client.session.SessionCore;
+import io.leasehold.lease.internal.names.HeapSeal;
 import io.leasehold.lease.internal.protocol.AwaitChange;
 import io.leasehold.lease.internal.protocol.ControlCodec;
 import io.leasehold.lease.internal.protocol.ControlMessage.AllocateAs;
@@ -83,6 +85,16 @@ public final class RemoteHeap {
     @InternalApi
     public SessionHold keepConnected() {
         return new SessionHold(core.resumable().hold());
+    }
+
+    /// Seals a partition for a move.
+    ///
+    /// @param id a random number
+    /// @throws LeaseConflictException if it is sealed already
+    @InternalApi
+    @SuppressWarnings("exports")
+    public HeapSeal seal(long id) {
+        return new HeldSeal(core, identity, id);
     }
 
     /// The session that allocates and retires. The node protects the extents of a client without a writer only while its session lives.

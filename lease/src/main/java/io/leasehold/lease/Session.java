@@ -11,6 +11,7 @@ import io.leasehold.lease.internal.client.session.ResumableSession.Hold;
 import io.leasehold.lease.internal.client.session.SessionCore;
 import io.leasehold.lease.internal.client.session.SessionLife;
 import io.leasehold.lease.internal.client.session.SessionNodes;
+import io.leasehold.lease.internal.names.Roster;
 import io.leasehold.lease.internal.node.memory.PoolSize;
 import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeap;
 import io.leasehold.lease.internal.protocol.ControlMessage.Done;
@@ -69,7 +70,7 @@ public final class Session implements AutoCloseable {
 
     private Session(SessionNodes nodes) {
         this.nodes = nodes;
-        names = nodes instanceof OneNode ? null : new ClusterNames(nodes, new Catalogue(this::on, RANDOM_IDS), this::on);
+        names = nodes instanceof OneNode ? null : new ClusterNames(nodes, new Catalogue(nodes, this::on, RANDOM_IDS), this::on);
     }
 
     /// Connects to a node with a device of its own. It makes one attempt, so it fails at once where no node listens.
@@ -103,16 +104,12 @@ public final class Session implements AutoCloseable {
 
     /// As [#connect(Cluster, SessionOptions)], with TLS: see [#connect(EndpointAddress, SessionOptions, Tls)].
     public static Session connect(Cluster cluster, SessionOptions options, Tls tls) {
-        return connect(new ClusterNodes(rosterOf(cluster), RdmaDevice.open(options.device(), tls), true, options, RANDOM_IDS));
+        return connect(new ClusterNodes(cluster.seeds(), RdmaDevice.open(options.device(), tls), true, options, RANDOM_IDS));
     }
 
     /// Connects to the nodes of a cluster through a device that the caller owns and that other sessions may share.
     public static Session connect(RdmaDevice device, Cluster cluster, SessionOptions options) {
-        return connect(new ClusterNodes(rosterOf(cluster), device, false, options, RANDOM_IDS));
-    }
-
-    private static ClusterNodes.Roster rosterOf(Cluster cluster) {
-        return new ClusterNodes.Roster(cluster::members, cluster::member, cluster.idleTimeout());
+        return connect(new ClusterNodes(cluster.seeds(), device, false, options, RANDOM_IDS));
     }
 
     private static Session connect(ClusterNodes nodes) {
@@ -205,6 +202,27 @@ public final class Session implements AutoCloseable {
     @InternalApi
     public Session companion(String address) {
         return new Session(nodes.any().life().companions().at(address), false);
+    }
+
+    /// This session if it is a cluster's. Otherwise one with all members that its node knows, which ends with this one.
+    @InternalApi
+    public Session cluster() {
+        return names != null ? this : new Session(ClusterNodes.around(nodes.any().life(), Cluster.IDLE_TIMEOUT));
+    }
+
+    /// The members of a cluster's session.
+    @InternalApi
+    @SuppressWarnings("exports")
+    public Roster roster() {
+        return nodes.roster();
+    }
+
+    /// Gives a cluster's name to the registrars that lack it, and returns what it is called at its nodes.
+    ///
+    /// @throws NoSuchNameException if it means nothing
+    @InternalApi
+    public String register(AccessPolicy.Kind kind, String name) {
+        return Objects.requireNonNull(names).register(kind == AccessPolicy.Kind.HEAP ? heaps(0) : named(name, 0), name);
     }
 
     /// Connects to a node whose address is given as text, as `10.0.0.1:7471` or `soft:10.0.0.1:7471`.

@@ -162,10 +162,17 @@ final class ClusterTest {
     }
 
     @Test
-    void aNodeWithAnotherNumberThanItWasToldIsRefused() {
-        try (Cluster wrong = Cluster.of(List.of(nodes.get(1).address()))) {
-            assertThatThrownBy(() -> Session.connect(wrong, OPTIONS)).isInstanceOf(NodeUnavailableException.class)
-                    .hasMessageContaining("says that it is node 1, not 0");
+    void aListMayHaveAnyOrder_butNoNodeStandsInForAnother() {
+        try (Session session = Session.connect(Cluster.of(List.of(nodes.get(2).address(), nodes.get(0).address())), OPTIONS)) {
+            assertThat(session.on(0).epoch()).isEqualTo(nodes.get(0).epoch());
+            assertThat(session.on(2).epoch()).isEqualTo(nodes.get(2).epoch());
+            assertThat(session.nodes()).containsExactly(0, 2);
+        }
+        try (MemoryNode twin = MemoryNode.start(NodeOptions.ofMemory(1 << 20));
+                Session session = Session.connect(Cluster.of(List.of(nodes.get(0).address(), twin.address())), OPTIONS)) {
+            assertThatThrownBy(() -> session.on(1)).isInstanceOf(NodeUnavailableException.class)
+                    .hasMessageContaining("says that it is node 0, not 1");
+            assertThat(session.on(0).epoch()).isEqualTo(nodes.get(0).epoch());
         }
     }
 
@@ -341,7 +348,7 @@ final class ClusterTest {
             }
         }
         long all = racers.getFirst().usage().stream().mapToLong(NodeUsage::namedBytes).sum();
-        assertThat(all).as("each of 20 names, and its place in the catalogue").isEqualTo(20 * 2 * 64);
+        assertThat(all).as("each of 20 names, and its entries at three registrars").isEqualTo(20 * 4 * 64);
     }
 
     @Test

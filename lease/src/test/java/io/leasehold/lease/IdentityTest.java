@@ -160,10 +160,10 @@ final class IdentityTest {
 
     @Test
     void featuresAreABitSetWhoseUnknownBitsAreIgnored() {
-        assertThat(Feature.encode(false, false, false)).containsExactly(0xf7, 0x04);
+        assertThat(Feature.encode(false, false, false)).containsExactly(0xf7, 0x0c);
         assertThat(Feature.decode(new byte[0])).isEmpty();
-        assertThat(Feature.decode(new byte[] {0, -8})).isEmpty();
-        assertThat(Feature.decode(new byte[] {1, -8})).containsExactly(Feature.IDENTITY);
-        assertThat(Feature.decode(new byte[] {2, -8})).containsExactly(Feature.UPKEEP);
+        assertThat(Feature.decode(new byte[] {0, -16})).isEmpty();
+        assertThat(Feature.decode(new byte[] {1, -16})).containsExactly(Feature.IDENTITY);
+        assertThat(Feature.decode(new byte[] {2, -16})).containsExactly(Feature.UPKEEP);
     }
 }

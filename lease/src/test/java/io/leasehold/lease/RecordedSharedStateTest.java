@@ -26,7 +26,7 @@ final class RecordedSharedStateTest {
 
     @Test
     void aCatalogueWordKeepsItsBitsAndItsLocalName() {
-        Catalogue catalogue = new Catalogue(_ -> {
+        Catalogue catalogue = new Catalogue(null, _ -> {
             throw new AssertionError("making a word needs no session");
         }, () -> new UUID(0xfedc_ba98_7654_3210L, 0));
         long word = catalogue.word(515);

@@ -2,6 +2,7 @@ package io.leasehold.lease.internal.names;
 
 import io.leasehold.lease.AccessPolicy.Kind;
 import io.leasehold.lease.AccessPolicy.Target;
+import java.util.HexFormat;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -11,7 +12,8 @@ public final class ReservedNames {
     public static final String LIBRARY_PREFIX = "leasehold/";
     /// How the names of a cluster's catalogue entries begin. A node guards them as it guards heaps.
     public static final String CATALOGUE_PREFIX = "catalogue/";
-    public static final int CATALOGUE_NODE = 0;
+    /// Changing the members needs WRITE on it.
+    public static final Target MEMBERS = new Target(Kind.NAMED, LIBRARY_PREFIX + "members");
     /// The lock `NAME` is the named memory `lock/NAME` of [#LOCK_BYTES], also for a policy. Its first word is the latest fencing token.
     public static final String LOCK_PREFIX = "lock/";
     public static final int LOCK_BYTES = 128;
@@ -19,9 +21,10 @@ public final class ReservedNames {
     public static final long LOCK_MARK = 0x4C48_4C4F_434B_0002L;
 
     private static final Pattern CATALOGUE_ENTRY = Pattern.compile(CATALOGUE_PREFIX + "(heap|named memory)/(.*)", Pattern.DOTALL);
-    /// A cluster appends the life of a name, and a resize the id of its copy.
+    /// A cluster appends the life of a name, and a resize the id of its copy or a heap that of a piece.
     private static final Pattern SUFFIXES = Pattern.compile("(@[0-9a-f]{6,14})?(~[0-9a-f]{6,16})?\\z");
     private static final Pattern PART = Pattern.compile(".+@[0-9a-f]{9,14}", Pattern.DOTALL);
+    private static final Pattern PIECE = Pattern.compile("(.+@[0-9a-f]{1,14})~([0-9a-f]{16})", Pattern.DOTALL);
     private static final long LIFE_MASK = (1L << 53) - 1;
 
     private ReservedNames() {
@@ -43,6 +46,21 @@ public final class ReservedNames {
     /// Whether it could be such a name.
     public static boolean isLikePart(String name) {
         return PART.matcher(name).matches();
+    }
+
+    /// The name of a *piece*: a further heap that is destroyed with the cluster's heap `local`. Piece 0 is a copy of the root, to which the
+    /// name leads when the root's node is down or has lost it.
+    public static String piece(String local, long id) {
+        return local + "~" + HexFormat.of().toHexDigits(id);
+    }
+
+    /// The heap that `name` is a piece of.
+    public static Optional<String> ownerOf(String name) {
+        return Optional.of(PIECE.matcher(name)).filter(Matcher::matches).map(piece -> piece.group(1));
+    }
+
+    public static long idOf(String piece) {
+        return HexFormat.fromHexDigitsToLong(piece, piece.lastIndexOf('~') + 1, piece.length());
     }
 
     /// The name of the cluster whose catalogue entry this is.

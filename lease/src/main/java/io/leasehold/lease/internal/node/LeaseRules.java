@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Decides what a lease may cover. Server threads use it side by side, for requests that do not [need the control thread][#changesHeap].
 final class LeaseRules {
+    static final String SEALED = "the heap is read-only while it moves to another node";
     private static final int ALL_RIGHTS = AccessBits.mask(Set.of(AccessRight.values()));
 
     private final MemoryDesk desk;
@@ -175,11 +176,19 @@ final class LeaseRules {
 
     /// In a heap whoever writes excludes others, and atomics without exclusion are for words that all clients treat so.
     private static void checkHeapRule(Allocation space, int access, LeaseMode mode) throws RefusedException {
+        NodeHeap heap = space.use().heap();
+        if (heap != null && heap.users().isSealed() && writes(access)) {
+            throw new RefusedException(Reason.NOT_PERMITTED, SEALED);
+        }
         boolean isData = space.use() instanceof Use.HeapChunk chunk && chunk.kind() != HeapKind.INDEX;
-        if (mode != LeaseMode.EXCLUSIVE && space.use().heap() != null
+        if (mode != LeaseMode.EXCLUSIVE && heap != null
                 && (AccessBits.allows(access, AccessRight.WRITE) || (isData && AccessBits.allows(access, AccessRight.ATOMIC)))) {
             throw new RefusedException(Reason.NOT_PERMITTED, "in a heap WRITE, and outside its root and its INDEX chunks ATOMIC, "
                     + "needs an EXCLUSIVE lease");
         }
+    }
+
+    static boolean writes(int access) {
+        return AccessBits.allows(access, AccessRight.WRITE) || AccessBits.allows(access, AccessRight.ATOMIC);
     }
 }

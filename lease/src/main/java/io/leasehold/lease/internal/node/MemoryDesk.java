@@ -3,6 +3,8 @@ package io.leasehold.lease.internal.node;
 import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.HeapKind;
 import io.leasehold.lease.NodeOptions;
+import io.leasehold.lease.internal.names.Listing;
+import io.leasehold.lease.internal.names.ReservedNames;
 import io.leasehold.lease.internal.node.call.CallTargets;
 import io.leasehold.lease.internal.node.call.Permit;
 import io.leasehold.lease.internal.node.call.Tenants;
@@ -50,6 +52,7 @@ import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Serves the requests about memory: who may use what, and what is named how. For the control thread.
@@ -72,6 +75,7 @@ public final class MemoryDesk implements Tenants.Heaps {
     private final SessionAllocations sessionAllocations;
     private final CatalogueEntries catalogue;
     private final NameIndex index;
+    private final NodeRoster roster;
     private final Map<String, Allocation> named = new HashMap<>();
     private final Map<Long, Allocation> namedById = new HashMap<>();
     private final Map<String, NodeHeap> heapsByName = new HashMap<>();
@@ -95,6 +99,7 @@ public final class MemoryDesk implements Tenants.Heaps {
         upkeep = new HeapUpkeep(heaps, shortage, clock, memory.bytes());
         catalogue = new CatalogueEntries(memory);
         index = new NameIndex(permissions);
+        roster = new NodeRoster(options.node(), permissions, () -> clusterLocks().anyMatch(Allocation::isLeased));
         waits = new MemoryWaits(this, shortage, permissions, letExpire, clock);
         sessionAllocations = new SessionAllocations(this, memory, permissions);
     }
@@ -119,6 +124,23 @@ public final class MemoryDesk implements Tenants.Heaps {
 
     NameIndex index() {
         return index;
+    }
+
+    NodeRoster roster() {
+        return roster;
+    }
+
+    Reply writeRoster(NodeSession session, List<Listing> news) throws RefusedException {
+        Reply reply = roster.write(session, news);
+        if (roster.hasLeft()) {
+            clusterLocks().toList().forEach(this::freeName);
+        }
+        return reply;
+    }
+
+    private Stream<Allocation> clusterLocks() {
+        return named.values().stream().filter(space -> ReservedNames.isLock(space.target().name(), space.lengthBytes())
+                && ReservedNames.isLikePart(space.target().name()));
     }
 
     MemoryWaits waits() {
@@ -261,13 +283,14 @@ public final class MemoryDesk implements Tenants.Heaps {
         return new Done();
     }
 
-    private static void checkName(String name, boolean create, Map<String, ?> names, String what) throws RefusedException {
+    private void checkName(String name, boolean create, Map<String, ?> names, String what) throws RefusedException {
         if (!create) {
             throw noSuchName(what, name);
         }
         if (name.isEmpty()) {
             throw bad("the name of " + what + " is empty");
         }
+        roster.checkMayCreate(name);
         if (names.size() == NAMES_MAX) {
             throw new RefusedException(Reason.OUT_OF_MEMORY, "the node has " + NAMES_MAX + " names of " + what);
         }
@@ -413,6 +436,11 @@ public final class MemoryDesk implements Tenants.Heaps {
         if (!heap.users().isCreator(session.id) || heap.spaces().size() > 1 || memory.firstWord(heap.root()) != 0) {
             permissions.checkMayDestroy(session, heap.target());
         }
+        destroy(heap);
+        return new Done();
+    }
+
+    void destroy(NodeHeap heap) {
         onDestroy.accept(heap);
         index.remove(heap.root());
         heapsByName.remove(heap.name());
@@ -421,7 +449,6 @@ public final class MemoryDesk implements Tenants.Heaps {
         reclaimable.remove(heap);
         upkeep.destroyed(heap);
         heap.destroy(this::free);
-        return new Done();
     }
 
     NodeHeap heap(NodeSession session, long id) throws RefusedException {

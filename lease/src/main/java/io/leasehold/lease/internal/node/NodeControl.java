@@ -5,6 +5,7 @@ import io.leasehold.lease.NodeCounts;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.NodeReport;
 import io.leasehold.lease.call.CallProvider;
+import io.leasehold.lease.internal.names.Listing;
 import io.leasehold.lease.internal.node.call.CallTargets;
 import io.leasehold.lease.internal.node.call.NodeCalls;
 import io.leasehold.lease.internal.node.call.Tenants;
@@ -82,11 +83,12 @@ public final class NodeControl implements ControlLoop.Turns {
         servers = new Servers(options, fabric, memory, rules, loop);
         tenants = new Tenants(options, epoch, fabric, memory, loop::tell, wheel);
         memory.onIdentify(new UnusedLocks(memory, wheel, clock, wallClock)::opened);
-        memory.onDestroy(tenants::destroying);
+        memory.onDestroy(tenants::endAll);
         NodeCalls calls = new NodeCalls(options, fabric, replication, tenants, memory::permitCalls, loop::tell, closer);
         sessions = new SessionTable(options, epoch, fabric, wheel, servers, memory, calls, closer, loop::tell);
         reports = new NodeReports(options, epoch, fabric.backing(), sessions, servers, memory);
-        requests = new RequestDesk(options, sessions, new LeaseDesk(rules, options.maxTerm().toNanos()), memory, reports, loop::run);
+        requests = new RequestDesk(options, sessions, new LeaseDesk(rules, options.maxTerm().toNanos()), memory, reports,
+                new Seals(memory, sessions, tenants, fabric::atomics, wheel, clock), loop::run);
         connections = new ConnectionDesk(fabric, loop, sessions, servers, requests, calls, wheel, clock, closer);
     }
 
@@ -113,6 +115,10 @@ public final class NodeControl implements ControlLoop.Turns {
     /// Answers a connection request, on a thread of the device.
     public void onRequest(ConnectionRequest request) {
         connections.onRequest(request);
+    }
+
+    public void learn(List<Listing> members) {
+        loop.tell(() -> memory.roster().merge(members));
     }
 
     /// Has the control thread look at the clock.

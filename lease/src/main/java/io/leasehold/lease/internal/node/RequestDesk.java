@@ -25,6 +25,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeapById;
 import io.leasehold.lease.internal.protocol.ControlMessage.Done;
 import io.leasehold.lease.internal.protocol.ControlMessage.EndSweep;
 import io.leasehold.lease.internal.protocol.ControlMessage.Exchange;
+import io.leasehold.lease.internal.protocol.ControlMessage.Forward;
 import io.leasehold.lease.internal.protocol.ControlMessage.Free;
 import io.leasehold.lease.internal.protocol.ControlMessage.FreeNamed;
 import io.leasehold.lease.internal.protocol.ControlMessage.Goodbye;
@@ -36,6 +37,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.MoreKeys;
 import io.leasehold.lease.internal.protocol.ControlMessage.OpenHeap;
 import io.leasehold.lease.internal.protocol.ControlMessage.OpenNamed;
 import io.leasehold.lease.internal.protocol.ControlMessage.PollNotices;
+import io.leasehold.lease.internal.protocol.ControlMessage.ReadRoster;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
 import io.leasehold.lease.internal.protocol.ControlMessage.RecallWriters;
 import io.leasehold.lease.internal.protocol.ControlMessage.Relinquish;
@@ -48,8 +50,11 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Reported;
 import io.leasehold.lease.internal.protocol.ControlMessage.Request;
 import io.leasehold.lease.internal.protocol.ControlMessage.Retire;
 import io.leasehold.lease.internal.protocol.ControlMessage.RetireAs;
+import io.leasehold.lease.internal.protocol.ControlMessage.Seal;
 import io.leasehold.lease.internal.protocol.ControlMessage.Unprotect;
+import io.leasehold.lease.internal.protocol.ControlMessage.Unseal;
 import io.leasehold.lease.internal.protocol.ControlMessage.Upgrade;
+import io.leasehold.lease.internal.protocol.ControlMessage.WriteRoster;
 import io.leasehold.lease.internal.protocol.LeaseMessage;
 import io.leasehold.lease.internal.protocol.RefusedException;
 import java.lang.System.Logger.Level;
@@ -72,16 +77,18 @@ final class RequestDesk {
     private final MemoryDesk memory;
     private final LongSupplier clock;
     private final NodeReports reports;
+    private final Seals seals;
     // Requests for memory that is free, but was not zeroed yet, or that leases hold up which are about to end.
     private final ArrayDeque<Waiting> waiting = new ArrayDeque<>();
 
     private record Waiting(NodeSession session, long requestId, Request request, MemoryWaits.Horizon until) {
     }
 
-    RequestDesk(NodeOptions options, SessionTable sessions, LeaseDesk leases, MemoryDesk memory, NodeReports reports,
+    RequestDesk(NodeOptions options, SessionTable sessions, LeaseDesk leases, MemoryDesk memory, NodeReports reports, Seals seals,
             Consumer<Runnable> controlThread) {
         this.controlThread = controlThread;
         this.reports = reports;
+        this.seals = seals;
         this.options = options;
         this.sessions = sessions;
         this.leases = leases;
@@ -115,7 +122,7 @@ final class RequestDesk {
                 connection.send(requestId, memory.upkeep().notices(session, new BeatReply(clientNanos, arrivedNanos, clock.getAsLong())));
                 connection.flush();
             }
-            case MoreKeys more -> connection.send(requestId, answer(session, more));
+            case MoreKeys _, ReadRoster _ -> connection.send(requestId, answer(session, request));
             default -> {
                 if (connection.isNew(session, requestId)) {
                     serveNew(session, requestId, request);
@@ -239,6 +246,11 @@ final class RequestDesk {
                 case MarkLive mark -> memory.upkeep().markLive(session, memory.heap(session, mark.heap()), mark);
                 case EndSweep end -> memory.upkeep().endSweep(session, memory.heap(session, end.heap()), end);
                 case ListNames(long after) -> memory.index().page(session, after);
+                case ReadRoster(int from) -> memory.roster().page(from);
+                case WriteRoster write -> memory.writeRoster(session, write.listings());
+                case Seal seal -> seals.seal(session, seal);
+                case Unseal unseal -> seals.unseal(session, unseal);
+                case Forward forward -> seals.forward(session, forward);
                 case Unprotect _ -> unprotect(session);
                 case Report _ -> new Reported(reports.report());
                 case Hello _, Beat _, Activate _, Acquire _, AcquireAll _, AcquireIn _, Relinquish _, Goodbye _, PollNotices _,

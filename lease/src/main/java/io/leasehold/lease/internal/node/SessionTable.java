@@ -10,6 +10,7 @@ import io.leasehold.lease.internal.node.fabric.Leftovers;
 import io.leasehold.lease.internal.node.fabric.NodeFabric;
 import io.leasehold.lease.internal.node.fabric.WordRow;
 import io.leasehold.lease.internal.node.grant.ControlConnection;
+import io.leasehold.lease.internal.node.grant.NodeLease;
 import io.leasehold.lease.internal.node.grant.NodeSession;
 import io.leasehold.lease.internal.node.grant.NodeSession.AskedActivation;
 import io.leasehold.lease.internal.node.grant.Partition;
@@ -479,11 +480,21 @@ final class SessionTable {
 
     /// Ends all leases on `space`, and refuses all requests for it: it is about to be freed.
     void evict(Allocation space) {
+        refusePending(space, Reason.OUT_OF_BOUNDS, "the memory was freed");
+        servers.revoke(space.claims().all());
+    }
+
+    /// As [#evict], but the leases that can only read stay.
+    void evictWriters(Allocation space) {
+        refusePending(space, Reason.NOT_PERMITTED, LeaseRules.SEALED);
+        servers.revoke(space.claims().all().stream().filter(claim -> LeaseRules.writes(((NodeLease) claim).terms.access())).toList());
+    }
+
+    private void refusePending(Allocation space, Reason reason, String detail) {
         servers.commit();
         for (NodeSession session : sessions.values()) {
-            session.partition.demands.refuseAll(session, space, Reason.OUT_OF_BOUNDS, "the memory was freed");
+            session.partition.demands.refuseAll(session, space, reason, detail);
         }
         servers.commit();
-        servers.revoke(space.claims().all());
     }
 }

@@ -6,6 +6,7 @@ import io.leasehold.lease.LeaseBacking;
 import io.leasehold.lease.LeaseMode;
 import io.leasehold.lease.NameEntry;
 import io.leasehold.lease.NodeReport;
+import io.leasehold.lease.internal.names.Listing;
 import io.leasehold.lease.internal.protocol.ControlMessage.Acquire;
 import io.leasehold.lease.internal.protocol.ControlMessage.AcquireAll;
 import io.leasehold.lease.internal.protocol.ControlMessage.AcquireIn;
@@ -28,6 +29,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Done;
 import io.leasehold.lease.internal.protocol.ControlMessage.EndSweep;
 import io.leasehold.lease.internal.protocol.ControlMessage.Exchange;
 import io.leasehold.lease.internal.protocol.ControlMessage.Failed;
+import io.leasehold.lease.internal.protocol.ControlMessage.Forward;
 import io.leasehold.lease.internal.protocol.ControlMessage.Free;
 import io.leasehold.lease.internal.protocol.ControlMessage.FreeNamed;
 import io.leasehold.lease.internal.protocol.ControlMessage.Goodbye;
@@ -50,6 +52,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.OpenNamed;
 import io.leasehold.lease.internal.protocol.ControlMessage.OtherGrant;
 import io.leasehold.lease.internal.protocol.ControlMessage.PollNotices;
 import io.leasehold.lease.internal.protocol.ControlMessage.Range;
+import io.leasehold.lease.internal.protocol.ControlMessage.ReadRoster;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
 import io.leasehold.lease.internal.protocol.ControlMessage.RecallWriters;
 import io.leasehold.lease.internal.protocol.ControlMessage.Relinquish;
@@ -60,13 +63,17 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Report;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reported;
 import io.leasehold.lease.internal.protocol.ControlMessage.Retire;
 import io.leasehold.lease.internal.protocol.ControlMessage.RetireAs;
+import io.leasehold.lease.internal.protocol.ControlMessage.RosterPage;
+import io.leasehold.lease.internal.protocol.ControlMessage.Seal;
 import io.leasehold.lease.internal.protocol.ControlMessage.SweepBegun;
 import io.leasehold.lease.internal.protocol.ControlMessage.SweepEnd;
 import io.leasehold.lease.internal.protocol.ControlMessage.Unprotect;
 import io.leasehold.lease.internal.protocol.ControlMessage.Unprotected;
+import io.leasehold.lease.internal.protocol.ControlMessage.Unseal;
 import io.leasehold.lease.internal.protocol.ControlMessage.Upgrade;
 import io.leasehold.lease.internal.protocol.ControlMessage.Welcome;
 import io.leasehold.lease.internal.protocol.ControlMessage.Wish;
+import io.leasehold.lease.internal.protocol.ControlMessage.WriteRoster;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.List;
@@ -105,7 +112,7 @@ import java.util.UUID;
 /// | 15 | Unprotect | 143 | SweepBegun |
 /// | 16 | Goodbye | 144 | Count |
 /// | 17 | RenameNamed | 145 | Names |
-/// | 18 | Report | | |
+/// | 18 | Report | 146 | RosterPage |
 /// | 19 | AcquireAll | | |
 /// | 20 | AcquireIn | | |
 /// | 21 | Identify | | |
@@ -126,6 +133,11 @@ import java.util.UUID;
 /// | 36 | AllocateLeased | | |
 /// | 37 | Upgrade | | |
 /// | 38 | Exchange | | |
+/// | 39 | ReadRoster | | |
+/// | 40 | WriteRoster | | |
+/// | 41 | Seal | | |
+/// | 42 | Unseal | | |
+/// | 43 | Forward | | |
 ///
 /// A node drops the connection at an unknown opcode, so a client sends requests from 20 on only if the node offers their [Feature].
 public final class ControlCodec {
@@ -256,6 +268,12 @@ public final class ControlCodec {
             case AllocateLeased _ -> Opcode.ALLOCATE_LEASED;
             case Upgrade _ -> Opcode.UPGRADE;
             case Exchange _ -> Opcode.EXCHANGE;
+            case ReadRoster _ -> Opcode.READ_ROSTER;
+            case WriteRoster _ -> Opcode.WRITE_ROSTER;
+            case Seal _ -> Opcode.SEAL;
+            case Unseal _ -> Opcode.UNSEAL;
+            case Forward _ -> Opcode.FORWARD;
+            case RosterPage _ -> Opcode.ROSTER_PAGE;
             case Welcome _ -> Opcode.WELCOME;
             case Keys _ -> Opcode.KEYS;
             case Granted _ -> Opcode.GRANTED;
@@ -323,6 +341,12 @@ public final class ControlCodec {
             case RecallWriters(long heap, long sweep, boolean isNew) -> writer.u64(heap).u64(sweep).bool(isNew);
             case MarkLive(long heap, long sweep, List<Range> ranges) -> writeRanges(ranges, RANGES_MAX, writer.u64(heap).u64(sweep));
             case EndSweep(long heap, long sweep, SweepEnd end) -> writer.u64(heap).u64(sweep).u8(WireCode.of(end));
+            case ReadRoster(int from) -> writer.u32(from);
+            case WriteRoster(List<Listing> listings) -> RosterCodec.write(listings, writer);
+            case Seal(long heap, long seal, boolean isNew) -> writer.u64(heap).u64(seal).bool(isNew);
+            case Unseal(long heap, long seal) -> writer.u64(heap).u64(seal);
+            case Forward(long heap, long seal, long table, long offset, long expected, long word) ->
+                writer.u64(heap).u64(seal).u64(table).u64(offset).u64(expected).u64(word);
             case ListNames(long after) -> writer.u64(after);
             case AllocatePooled(String hint, long bytes) -> writer.text(hint, NAME_BYTES_MAX).u64(bytes);
             case AllocateLeased(String hint, Acquire acquire) -> writeAcquire(acquire, writer.text(hint, NAME_BYTES_MAX));
@@ -403,6 +427,7 @@ public final class ControlCodec {
             }
             case SweepBegun(long sweep, boolean hasGarbage, List<Range> sparse) ->
                     writeRanges(sparse, RANGES_MAX, writer.u64(sweep).bool(hasGarbage));
+            case RosterPage(long digest, List<Listing> listings) -> RosterCodec.write(listings, writer.u64(digest));
             case Count(int count) -> writer.u32(count);
             case Names(List<NameEntry> entries, long next) -> {
                 writer.count(entries.size(), NAMES_MAX, "names");
@@ -467,6 +492,11 @@ public final class ControlCodec {
             case Opcode.REMOVE_WRITER -> new RemoveWriter(in.u64(), in.bool());
             case Opcode.ALLOCATE_AS -> new AllocateAs(in.u64(), in.bool(), (AllocateExtent) readRequest(Opcode.ALLOCATE_EXTENT, in));
             case Opcode.RETIRE_AS -> new RetireAs(in.u64(), (Retire) readRequest(Opcode.RETIRE, in));
+            case Opcode.READ_ROSTER -> new ReadRoster(in.u32());
+            case Opcode.WRITE_ROSTER -> new WriteRoster(RosterCodec.read(in));
+            case Opcode.SEAL -> new Seal(in.u64(), in.u64(), in.bool());
+            case Opcode.UNSEAL -> new Unseal(in.u64(), in.u64());
+            case Opcode.FORWARD -> new Forward(in.u64(), in.u64(), in.u64(), in.u64(), in.u64(), in.u64());
             case Opcode.LIST_NAMES -> new ListNames(in.u64());
             case Opcode.ALLOCATE_POOLED -> new AllocatePooled(in.text(NAME_BYTES_MAX), in.u64());
             case Opcode.ALLOCATE_LEASED -> new AllocateLeased(in.text(NAME_BYTES_MAX), readAcquire(in));
@@ -529,6 +559,7 @@ public final class ControlCodec {
                     readIds(NOTICES_MAX, "heaps", in));
             case Opcode.SWEEP_BEGUN -> new SweepBegun(in.u64(), in.bool(), readRanges(RANGES_MAX, in));
             case Opcode.NAMES -> new Names(in.list(NAMES_MAX, "names", ControlCodec::readName), in.u64());
+            case Opcode.ROSTER_PAGE -> new RosterPage(in.u64(), RosterCodec.read(in));
             case Opcode.COUNT -> new Count(in.u32());
             default -> throw new MalformedMessageException("unknown opcode " + opcode);
         };
@@ -574,6 +605,11 @@ public final class ControlCodec {
         static final int ALLOCATE_LEASED = 36;
         static final int UPGRADE = 37;
         static final int EXCHANGE = 38;
+        static final int READ_ROSTER = 39;
+        static final int WRITE_ROSTER = 40;
+        static final int SEAL = 41;
+        static final int UNSEAL = 42;
+        static final int FORWARD = 43;
 
         static final int FIRST_REPLY = 128;
         static final int WELCOME = 129;
@@ -593,6 +629,7 @@ public final class ControlCodec {
         static final int SWEEP_BEGUN = 143;
         static final int COUNT = 144;
         static final int NAMES = 145;
+        static final int ROSTER_PAGE = 146;
 
         private Opcode() {
         }

@@ -5,6 +5,7 @@ import io.leasehold.lease.LeaseBacking;
 import io.leasehold.lease.LeaseMode;
 import io.leasehold.lease.NameEntry;
 import io.leasehold.lease.NodeReport;
+import io.leasehold.lease.internal.names.Listing;
 import java.util.List;
 import java.util.UUID;
 
@@ -280,6 +281,35 @@ public sealed interface ControlMessage {
     ///
     /// @param next where to go on; 0 at the end
     record Names(List<NameEntry> entries, long next) implements Reply {
+    }
+
+    /// Asks a node with [Feature#MOVES] for the listings of the nodes from the number `from` on.
+    record ReadRoster(int from) implements Request {
+    }
+
+    /// Response to [ReadRoster]. A page that is not full is the last.
+    ///
+    /// @param digest of the whole roster
+    record RosterPage(long digest, List<Listing> listings) implements Reply {
+    }
+
+    /// Merges listings into the node's roster.
+    record WriteRoster(List<Listing> listings) implements Request {
+    }
+
+    /// Makes a heap read-only for all sessions, for a short time.
+    ///
+    /// @param seal a random number that names this seal
+    /// @param isNew false to extend a seal that has held ever since
+    record Seal(long heap, long seal, boolean isNew) implements Request {
+    }
+
+    /// Ends a seal early.
+    record Unseal(long heap, long seal) implements Request {
+    }
+
+    /// Destroys a heap whose seal still holds, and in the same step swaps a word in the root of the heap `table`, unless that is 0.
+    record Forward(long heap, long seal, long table, long offset, long expected, long word) implements Request {
     }
 
     /// Asks for one key to all memory; see `NodeOptions.unprotected()`.

@@ -30,7 +30,9 @@ public enum Feature {
     /// The node accepts a stream of calls to that engine.
     STREAMS(9),
     /// The node relinquishes leases and grants unlike ones in one request.
-    EXCHANGE(10);
+    EXCHANGE(10),
+    /// The node keeps a roster of its cluster, and seals and forwards heaps.
+    MOVES(11);
 
     private final int bit;
 

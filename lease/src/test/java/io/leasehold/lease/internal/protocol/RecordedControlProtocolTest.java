@@ -9,6 +9,7 @@ import io.leasehold.lease.LeaseBacking;
 import io.leasehold.lease.LeaseMode;
 import io.leasehold.lease.NameEntry;
 import io.leasehold.lease.NodeReport;
+import io.leasehold.lease.internal.names.Listing;
 import io.leasehold.lease.internal.protocol.ControlMessage.Acquire;
 import io.leasehold.lease.internal.protocol.ControlMessage.AcquireAll;
 import io.leasehold.lease.internal.protocol.ControlMessage.AcquireIn;
@@ -270,5 +271,23 @@ final class RecordedControlProtocolTest {
     private static void assertRecorded(ConnectionHello hello, String hex) throws MalformedMessageException {
         assertThat(HexFormat.of().formatHex(hello.encode())).isEqualTo(hex);
         assertThat(ConnectionHello.decode(HexFormat.of().parseHex(hex))).isEqualTo(hello);
+    }
+
+    @Test
+    void theMessagesOfMovesKeepTheirBytes() throws MalformedMessageException {
+        List<Listing> listings = List.of(new Listing(1, 2, true, "a:1"));
+        assertRecorded(new ControlMessage.ReadRoster(1),
+                "044c270014000000080706050403020101000000");
+        assertRecorded(new ControlMessage.WriteRoster(listings),
+                "044c2800220000000807060504030201010001000200000000000000010300613a31");
+        assertRecorded(new ControlMessage.RosterPage(3, listings),
+                "044c92002a00000008070605040302010300000000000000010001000200000000000000010300613a31");
+        assertRecorded(new ControlMessage.Seal(1, 2, true),
+                "044c29002100000008070605040302010100000000000000020000000000000001");
+        assertRecorded(new ControlMessage.Unseal(1, 2),
+                "044c2a0020000000080706050403020101000000000000000200000000000000");
+        assertRecorded(new ControlMessage.Forward(1, 2, 3, 4, 5, 6),
+                "044c2b004000000008070605040302010100000000000000020000000000000003000000000000000400000000000000"
+                        + "05000000000000000600000000000000");
     }
 }

@@ -4,6 +4,7 @@ import com.google.common.collect.Lists;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.internal.protocol.ControlCodec;
+import io.leasehold.lease.internal.protocol.ControlMessage;
 import io.leasehold.lease.internal.protocol.ControlMessage.Failed;
 import io.leasehold.lease.internal.protocol.ControlMessage.Hello;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
@@ -249,7 +250,8 @@ public final class ControlChannel {
     }
 
     private void begin(List<ControlCall> calls) {
-        exchanges.increment();
+        // The roster is polled in the background, and is no part of any operation.
+        exchanges.add(calls.size() == 1 && calls.getFirst().request() instanceof ControlMessage.ReadRoster ? 0 : 1);
         for (ControlCall call : calls) {
             state.holdings().sending(call.request());
         }

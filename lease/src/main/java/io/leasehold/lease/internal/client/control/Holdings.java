@@ -18,6 +18,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeapById;
 import io.leasehold.lease.internal.protocol.ControlMessage.Done;
 import io.leasehold.lease.internal.protocol.ControlMessage.EndSweep;
 import io.leasehold.lease.internal.protocol.ControlMessage.Exchange;
+import io.leasehold.lease.internal.protocol.ControlMessage.Forward;
 import io.leasehold.lease.internal.protocol.ControlMessage.Free;
 import io.leasehold.lease.internal.protocol.ControlMessage.FreeNamed;
 import io.leasehold.lease.internal.protocol.ControlMessage.Granted;
@@ -28,6 +29,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.MoreKeys;
 import io.leasehold.lease.internal.protocol.ControlMessage.OpenHeap;
 import io.leasehold.lease.internal.protocol.ControlMessage.OpenNamed;
 import io.leasehold.lease.internal.protocol.ControlMessage.PollNotices;
+import io.leasehold.lease.internal.protocol.ControlMessage.ReadRoster;
 import io.leasehold.lease.internal.protocol.ControlMessage.RecallWriters;
 import io.leasehold.lease.internal.protocol.ControlMessage.Relinquish;
 import io.leasehold.lease.internal.protocol.ControlMessage.RemoveWriter;
@@ -37,7 +39,10 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Reply;
 import io.leasehold.lease.internal.protocol.ControlMessage.Report;
 import io.leasehold.lease.internal.protocol.ControlMessage.Request;
 import io.leasehold.lease.internal.protocol.ControlMessage.RetireAs;
+import io.leasehold.lease.internal.protocol.ControlMessage.Seal;
+import io.leasehold.lease.internal.protocol.ControlMessage.Unseal;
 import io.leasehold.lease.internal.protocol.ControlMessage.Upgrade;
+import io.leasehold.lease.internal.protocol.ControlMessage.WriteRoster;
 import java.util.function.BooleanSupplier;
 
 /// Decides when a session holds nothing at its node and has been unused for long enough to end as idle. Thread-safe.
@@ -93,7 +98,7 @@ public final class Holdings {
 
     /// Notes a request before the channel checks that the session is open.
     void sending(Request request) {
-        if (isKept || request instanceof Beat || request instanceof PollNotices) {
+        if (isKept || request instanceof Beat || request instanceof PollNotices || request instanceof ReadRoster) {
             return;
         }
         synchronized (this) {
@@ -111,6 +116,7 @@ public final class Holdings {
             case OpenNamed _, Identify _, FreeNamed _, RenameNamed _, ReplaceNamed _, ListNames _, Report _ -> true;
             case OpenHeap _, DestroyHeap _, DestroyHeapById _, AddWriter _, RemoveWriter _, AllocateAs _, RetireAs _ -> true;
             case CountUnregistered _, BeginSweep _, RecallWriters _, MarkLive _, EndSweep _ -> true;
+            case WriteRoster _, Seal _, Unseal _, Forward _ -> true;
             default -> false;
         };
     }

@@ -1,26 +1,33 @@
 package io.leasehold.lease.internal.client.session;
 
 import io.leasehold.lease.ClusterMember;
+import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.Placement;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.lease.internal.client.control.Holdings;
 import io.leasehold.lease.internal.client.control.SessionTimer;
+import io.leasehold.lease.internal.names.Listing;
+import io.leasehold.lease.internal.names.Roster;
 import io.leasehold.lease.internal.time.SystemClock;
 import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.RdmaDevice;
+import io.leasehold.rdma.internal.shared.Threads;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
-import java.util.function.IntFunction;
 import java.util.function.IntPredicate;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -29,11 +36,18 @@ import org.jspecify.annotations.Nullable;
 
 /// The nodes of a cluster that a session is connected to, each when it is needed, and until it has been idle there. A node that was started
 /// anew is not connected to again, since whatever the session remembers of it is about its former run. Thread-safe.
-public final class ClusterNodes implements SessionNodes {
-    private static final int NODES_MAX = 1024;
+public final class ClusterNodes implements SessionNodes, Companions.Group {
+    private static final int NODES_MAX = Listing.NODES_MAX;
     private static final int LOCKS = 64;
+    private static final long POLL_NANOS = 2_000_000_000L;
+    /// A client without any session connects for one in so many polls, or all the nodes that it knows might be replaced meanwhile.
+    private static final int IDLE_POLLS = 15;
+    /// A node that could not be connected to is tried last for so many times as long as the attempt took.
+    private static final int DOUBT_FACTOR = 4;
+    private static final System.Logger LOG = System.getLogger(ClusterNodes.class.getName());
 
-    private final Roster cluster;
+    private final KnownMembers.Seeds seeds;
+    private final KnownMembers members;
     private final RdmaDevice device;
     private final boolean ownsDevice;
     private final SessionOptions options;
@@ -42,26 +56,26 @@ public final class ClusterNodes implements SessionNodes {
     private final ReentrantLock[] connecting = new ReentrantLock[LOCKS];
     private final AtomicReferenceArray<@Nullable Failure> failures = new AtomicReferenceArray<>(NODES_MAX);
     private final AtomicInteger turn;
-    private volatile @Nullable Future<?> idleChecks;
+    private final List<Future<?>> timers = new CopyOnWriteArrayList<>();
+    private final AtomicInteger polls = new AtomicInteger();
+    /// The sessions of a program that has named only one node. They are not this object's to close.
+    private volatile @Nullable SessionLife borrowed;
     private volatile @Nullable SessionCore first;
     private volatile boolean closed;
-
-    /// What the session needs of a `Cluster`.
-    public record Roster(Supplier<List<ClusterMember>> members, IntFunction<ClusterMember> member, Duration idleTimeout) {
-    }
 
     /// That a node could not be connected to.
     ///
     /// @param address of the run of the node that was tried
     /// @param attempts how many have failed in a row
     /// @param nanos when the last one had
-    /// @param retryNanos when another attempt is worth its time
-    private record Failure(EndpointAddress address, int attempts, long nanos, long retryNanos, NodeUnavailableException cause) {
+    /// @param tookNanos how long that took
+    private record Failure(EndpointAddress address, int attempts, long nanos, long tookNanos, NodeUnavailableException cause) {
     }
 
     /// @param ownsDevice whether the device is closed with the session
-    public ClusterNodes(Roster cluster, RdmaDevice device, boolean ownsDevice, SessionOptions options, Supplier<UUID> ids) {
-        this.cluster = cluster;
+    public ClusterNodes(KnownMembers.Seeds seeds, RdmaDevice device, boolean ownsDevice, SessionOptions options, Supplier<UUID> ids) {
+        this.seeds = seeds;
+        members = new KnownMembers(seeds, options.device().provider());
         this.device = device;
         this.ownsDevice = ownsDevice;
         this.options = options;
@@ -72,23 +86,70 @@ public final class ClusterNodes implements SessionNodes {
         }
     }
 
-    /// Connects to one node, whichever answers first, and begins to check for idle sessions.
+    /// Connects to one node, whichever answers first, and starts the timers.
     public void connectAny() {
-        long idleNanos = SystemClock.nanosOf(cluster.idleTimeout());
-        if (idleNanos > 0) {
-            idleChecks = SessionTimer.every(idleNanos / Holdings.QUIET_CHECKS, () -> connected().forEach(SessionLife::releaseIfIdle));
-        }
         NodeUnavailableException failure = null;
-        for (int number : order(Placement.anywhere())) {
-            try {
-                first = at(number);
-                return;
-            } catch (NodeUnavailableException e) {
-                failure = failure == null ? e : failure;
+        Set<Integer> tried = new HashSet<>();
+        // An attempt may reveal that the nodes have other numbers.
+        while (!tried.containsAll(numbers())) {
+            for (int number : order(Placement.anywhere())) {
+                try {
+                    if (tried.add(number)) {
+                        start(at(number));
+                        return;
+                    }
+                } catch (NodeUnavailableException e) {
+                    failure = failure == null ? e : failure;
+                }
             }
         }
         throw failure != null ? failure
                 : NodeUnavailableException.of("the cluster has no memory node yet; start one, or await it with Cluster.await", null);
+    }
+
+    /// The cluster of a session's only node, as far as that node knows it.
+    public static ClusterNodes around(SessionLife own, Duration idleTimeout) {
+        return (ClusterNodes) own.companions().cluster((device, options, ids) -> around(own, idleTimeout, device, options, ids));
+    }
+
+    private static ClusterNodes around(SessionLife own, Duration idleTimeout, RdmaDevice device, SessionOptions options,
+            Supplier<UUID> ids) {
+        SessionCore core = own.first();
+        List<ClusterMember> seed = List.of(new ClusterMember(0, core.state().node(), 0, 0, false));
+        ClusterNodes all = new ClusterNodes(new KnownMembers.Seeds(() -> seed, true, idleTimeout), device, false, options, ids);
+        all.borrowed = own;
+        all.lives.set(core.node(), own);
+        all.members.met(core.state().node(), core.node());
+        all.sessionRoster().tryLearn(core.node());
+        all.start(core);
+        return all;
+    }
+
+    private void start(SessionCore any) {
+        first = any;
+        long idleNanos = SystemClock.nanosOf(seeds.idleTimeout());
+        if (idleNanos > 0) {
+            timers.add(SessionTimer.every(idleNanos / Holdings.QUIET_CHECKS, () -> owned().forEach(SessionLife::releaseIfIdle)));
+        }
+        if (seeds.isList()) {
+            timers.add(SessionTimer.every(POLL_NANOS, () -> Threads.virtual("leasehold-roster").start(this::pollRoster)));
+        }
+    }
+
+    /// A list has no registry that tells of new nodes, so the session asks those that it is connected to, in turn.
+    private void pollRoster() {
+        try {
+            List<SessionCore> open = connected().map(SessionLife::current)
+                    .filter(core -> core.state().isOpen() && !members.hasLeft(core.node())).toList();
+            int count = polls.incrementAndGet();
+            if (!open.isEmpty()) {
+                members.learnFrom(open.get(Math.floorMod(count, open.size())));
+            } else if (count % IDLE_POLLS == 0) {
+                boolean _ = order(Placement.anywhere()).stream().anyMatch(sessionRoster()::tryLearn);
+            }
+        } catch (LeaseException | IllegalStateException e) {
+            LOG.log(System.Logger.Level.DEBUG, "the next poll of the roster asks another node", e);
+        }
     }
 
     @Override
@@ -109,6 +170,10 @@ public final class ClusterNodes implements SessionNodes {
         return IntStream.range(0, NODES_MAX).mapToObj(lives::get).filter(Objects::nonNull);
     }
 
+    private Stream<SessionLife> owned() {
+        return connected().filter(life -> !life.equals(borrowed));
+    }
+
     private SessionLife connect(int node) {
         ReentrantLock lock = connecting[node % LOCKS];
         long arrivedNanos = SystemClock.NANOS.getAsLong();
@@ -121,15 +186,9 @@ public final class ClusterNodes implements SessionNodes {
             if (closed) {
                 throw new IllegalStateException("session is closed; node " + node + " was not connected to");
             }
-            ClusterMember member = cluster.member.apply(node);
-            SessionCore core = connect(member, arrivedNanos);
-            if (core.node() != node) {
-                core.close();
-                throw NodeUnavailableException.of("the node at " + member.address() + " says that it is node " + core.node()
-                        + ", not " + node + "; start it with that number, or correct the list of nodes", null);
-            }
-            lives.set(node, core.life());
-            return core.life();
+            SessionLife life = connect(node, members.routes(node), arrivedNanos);
+            lives.set(node, life);
+            return life;
         } finally {
             lock.unlock();
         }
@@ -138,24 +197,52 @@ public final class ClusterNodes implements SessionNodes {
     /// Connects to a node, unless that was tried in vain while the caller waited for its turn, or lately and more than once: a silent
     /// node costs an attempt the whole time-out. So there is a pause after the second, as long as the attempt was, and operations that
     /// need the node meanwhile fail at once. Under the node's lock.
-    private SessionCore connect(ClusterMember member, long arrivedNanos) {
+    private SessionLife connect(int node, List<EndpointAddress> routes, long arrivedNanos) {
         long start = SystemClock.NANOS.getAsLong();
-        Failure last = failures.get(member.number());
-        boolean isSame = last != null && last.address.equals(member.address());
-        if (isSame && (last.nanos - arrivedNanos > 0 || last.retryNanos - start > 0)) {
-            throw NodeUnavailableException.of("node " + member.number() + " was tried " + (start - last.nanos) / 1_000_000
+        Failure last = failures.get(node);
+        boolean isSame = last != null && last.address.equals(routes.getFirst());
+        if (isSame && (last.nanos - arrivedNanos > 0 || (last.attempts > 1 && start - last.nanos < last.tookNanos))) {
+            throw NodeUnavailableException.of("node " + node + " was tried " + (start - last.nanos) / 1_000_000
                     + " ms ago, and is not tried again yet: " + last.cause.getMessage(), last.cause);
         }
         try {
-            SessionCore core = new SessionLife(device, false, () -> cluster.member.apply(member.number()).address(), options, ids,
-                    SessionLife.Kind.IDLING).first();
-            failures.set(member.number(), null);
-            return core;
+            SessionLife life = search(node, routes);
+            failures.set(node, null);
+            return life;
         } catch (NodeUnavailableException e) {
             long now = SystemClock.NANOS.getAsLong();
             int attempts = isSame ? last.attempts + 1 : 1;
-            failures.set(member.number(), new Failure(member.address(), attempts, now, attempts > 1 ? now + now - start : now, e));
+            failures.set(node, new Failure(routes.getFirst(), attempts, now, now - start, e));
             throw e;
+        }
+    }
+
+    private SessionLife search(int node, List<EndpointAddress> routes) {
+        List<NodeUnavailableException> misses = new ArrayList<>();
+        for (EndpointAddress route : routes) {
+            try {
+                return connectBy(node, route);
+            } catch (NodeUnavailableException e) {
+                misses.add(e);
+            }
+        }
+        throw numbers().contains(node) ? misses.getFirst() : members.unknown(node);
+    }
+
+    private SessionLife connectBy(int node, EndpointAddress route) {
+        SessionLife life = new SessionLife(device, false, members.following(node, route), options, ids, SessionLife.Kind.IDLING);
+        try {
+            int found = life.first().node();
+            members.met(route, found);
+            members.learnFrom(life.first());
+            if (found != node) {
+                throw NodeUnavailableException.of("the node at " + route + " says that it is node " + found + ", not " + node
+                        + "; start it with that number, or correct the list of nodes", null);
+            }
+            return life;
+        } catch (RuntimeException e) {
+            life.close();
+            throw e instanceof OutcomeUnknownException ? NodeUnavailableException.of("node " + node + " has fallen silent", e) : e;
         }
     }
 
@@ -190,8 +277,8 @@ public final class ClusterNodes implements SessionNodes {
     private List<Integer> inTurn(IntPredicate seemsWell) {
         List<Integer> well = new ArrayList<>();
         List<Integer> rest = new ArrayList<>();
-        for (ClusterMember member : cluster.members.get()) {
-            (seemsWell.test(member.number()) ? well : rest).add(member.number());
+        for (int node : numbers()) {
+            (members.isActive(node) && seemsWell.test(node) ? well : rest).add(node);
         }
         if (!well.isEmpty()) {
             Collections.rotate(well, -Math.floorMod(turn.getAndIncrement(), well.size()));
@@ -203,12 +290,16 @@ public final class ClusterNodes implements SessionNodes {
     /// @param session chooses among the sessions at the node
     boolean seemsWell(int node, Function<SessionLife, ResumableSession> session) {
         SessionLife known = lives.get(node);
-        return known == null ? !cluster.member.apply(node).isSuspect() : seemsWell(node, session.apply(known));
+        if (known != null) {
+            return seemsWell(node, session.apply(known));
+        }
+        Failure last = failures.get(node);
+        return !members.isSuspect(node) && (last == null || SystemClock.NANOS.getAsLong() - last.nanos > DOUBT_FACTOR * last.tookNanos);
     }
 
     /// An idle session hears nothing from its node, so the registry's hint counts again.
     boolean seemsWell(int node, ResumableSession session) {
-        return session.current().state().isIdle() ? !cluster.member.apply(node).isSuspect() : session.isOpen();
+        return session.current().state().isIdle() ? !members.isSuspect(node) : session.isOpen();
     }
 
     @Override
@@ -226,22 +317,28 @@ public final class ClusterNodes implements SessionNodes {
 
     @Override
     public List<Integer> numbers() {
-        return cluster.members.get().stream().map(ClusterMember::number).toList();
+        return members.numbers();
+    }
+
+    @Override
+    public Roster roster() {
+        return sessionRoster();
+    }
+
+    private SessionRoster sessionRoster() {
+        return new SessionRoster(this, members, at -> new SessionLife(device, false, () -> at, options, ids, SessionLife.Kind.SINGLE));
     }
 
     @Override
     public void close() {
         closed = true;
-        Future<?> checks = idleChecks;
-        if (checks != null) {
-            checks.cancel(false);
-        }
+        timers.forEach(timer -> timer.cancel(false));
         for (int i = 0; i < LOCKS; i++) {
             // Whoever is connecting finishes first, and nobody begins.
             connecting[i].lock();
             connecting[i].unlock();
         }
-        connected().forEach(SessionLife::close);
+        owned().forEach(SessionLife::close);
         if (ownsDevice) {
             device.close();
         }

@@ -1,6 +1,7 @@
 package io.leasehold.lease.internal.client.session;
 
 import io.leasehold.lease.Placement;
+import io.leasehold.lease.internal.names.Roster;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -50,6 +51,11 @@ final class ClusterSuccessor implements SessionNodes {
     @Override
     public List<Integer> numbers() {
         return origin.numbers();
+    }
+
+    @Override
+    public Roster roster() {
+        return origin.roster();
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.leasehold.lease.internal.client.session;
 
+import com.google.common.base.Preconditions;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.RdmaDevice;
@@ -17,6 +18,16 @@ public final class Companions {
     private final Supplier<UUID> ids;
     private final Map<EndpointAddress, Companion> byAddress = new ConcurrentHashMap<>();
     private volatile boolean isClosed;
+    private @Nullable Group cluster;
+
+    /// Sessions that end together.
+    interface Group {
+        void close();
+    }
+
+    interface Maker {
+        Group make(RdmaDevice device, SessionOptions options, Supplier<UUID> ids);
+    }
 
     private static final class Companion {
         final ReentrantLock lock = new ReentrantLock();
@@ -62,8 +73,20 @@ public final class Companions {
         }
     }
 
-    void close() {
+    /// The one session with the whole cluster, which the first caller makes.
+    synchronized Group cluster(Maker maker) {
+        Preconditions.checkState(!isClosed, "session is closed");
+        if (cluster == null) {
+            cluster = maker.make(device, options, ids);
+        }
+        return cluster;
+    }
+
+    synchronized void close() {
         isClosed = true;
+        if (cluster != null) {
+            cluster.close();
+        }
         byAddress.values().forEach(Companion::close);
     }
 }

@@ -9,8 +9,10 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Names;
 import io.leasehold.lease.internal.protocol.Feature;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /// Lists the names of a node or a cluster.
 public final class NameListing {
@@ -33,20 +35,30 @@ public final class NameListing {
 
     /// The names in the catalogue. Their sizes leave out the nodes that do not respond.
     public static List<NameEntry> inCluster(SessionNodes nodes) {
-        List<NameEntry> first = atNode(nodes.at(ReservedNames.CATALOGUE_NODE));
+        nodes.roster().refresh();
+        List<Integer> registrars = nodes.roster().registrars();
+        Set<Target> names = new LinkedHashSet<>();
         Map<Target, Long> bytes = new HashMap<>();
+        List<NodeUnavailableException> failures = new ArrayList<>();
+        boolean hasCatalogue = false;
         for (int node : nodes.numbers()) {
             try {
-                for (NameEntry entry : node == ReservedNames.CATALOGUE_NODE ? first : atNode(nodes.at(node))) {
+                for (NameEntry entry : atNode(nodes.at(node))) {
+                    ReservedNames.catalogued(new Target(entry.kind(), entry.name())).ifPresent(names::add);
                     if (entry.name().contains("@")) {
                         bytes.merge(new Target(entry.kind(), ReservedNames.withoutSuffixes(entry.name())), entry.bytes(), Long::sum);
                     }
                 }
-            } catch (NodeUnavailableException _) {
-                // The catalogue still has its names.
+                hasCatalogue |= registrars.contains(node);
+            } catch (NodeUnavailableException e) {
+                failures.add(e);
             }
         }
-        return first.stream().flatMap(entry -> ReservedNames.catalogued(new Target(entry.kind(), entry.name())).stream())
+        if (!hasCatalogue && !failures.isEmpty()) {
+            throw failures.getFirst();
+        }
+        // A released client frees a name only at node 0, and the others then lead to nothing.
+        return names.stream().filter(target -> bytes.containsKey(target) || !failures.isEmpty())
                 .map(target -> new NameEntry(target.kind(), target.name(), bytes.getOrDefault(target, 0L))).toList();
     }
 }

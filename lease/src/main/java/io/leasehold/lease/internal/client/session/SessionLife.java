@@ -94,6 +94,11 @@ public final class SessionLife {
         return first.current();
     }
 
+    /// The last session, in whatever state.
+    SessionCore current() {
+        return latest.current();
+    }
+
     public Companions companions() {
         return companions;
     }

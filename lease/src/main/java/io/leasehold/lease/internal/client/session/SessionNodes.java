@@ -1,6 +1,7 @@
 package io.leasehold.lease.internal.client.session;
 
 import io.leasehold.lease.Placement;
+import io.leasehold.lease.internal.names.Roster;
 import java.util.List;
 
 /// The nodes that a session is connected to.
@@ -27,6 +28,11 @@ public sealed interface SessionNodes extends AutoCloseable permits OneNode, Clus
 
     /// The nodes that the session knows, whether connected or not, by number.
     List<Integer> numbers();
+
+    /// The members, if the session is connected to a cluster.
+    default Roster roster() {
+        throw new IllegalStateException("the session is connected to one node, and has no roster");
+    }
 
     /// The same nodes, each with a session that is open; see [Session#successor].
     SessionNodes successor(long timeoutNanos);

@@ -81,7 +81,7 @@ final class Tenancy implements Residence.Guest {
     // The control thread calls the rest.
 
     void setMayWrite(boolean may) {
-        mayWrite = may;
+        mayWrite = may && !heap.users().isSealed();
     }
 
     /// Notes a review, and returns whether there was an earlier one since the last visit.

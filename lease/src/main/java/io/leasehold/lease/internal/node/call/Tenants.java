@@ -100,8 +100,8 @@ public final class Tenants {
         }
     }
 
-    /// Ends all calls on a heap that is about to be destroyed.
-    public void destroying(NodeHeap heap) {
+    /// Ends all calls on a heap that is about to be destroyed, or whose rights have changed.
+    public void endAll(NodeHeap heap) {
         Engine engine = engines.get(heap);
         if (engine != null) {
             List.copyOf(engine.tenancies).forEach(tenancy -> end(of(tenancy.session), tenancy, false));

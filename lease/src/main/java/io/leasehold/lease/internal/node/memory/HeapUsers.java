@@ -23,6 +23,7 @@ public final class HeapUsers {
     private long lastSerial;
     private long recalledSerial;
     private boolean hasGarbage;
+    private boolean isSealed;
 
     /// Registers a writer, and returns its serial number.
     public long addWriter() {
@@ -97,5 +98,14 @@ public final class HeapUsers {
     /// Whether `session` has created the heap.
     public boolean isCreator(UUID session) {
         return session.equals(creator);
+    }
+
+    /// Whether all of them may only read, while the heap moves.
+    public boolean isSealed() {
+        return isSealed;
+    }
+
+    public void setSealed(boolean sealed) {
+        isSealed = sealed;
     }
 }

@@ -1,0 +1,117 @@
+package io.leasehold.lease.internal.node;
+
+import io.leasehold.lease.internal.names.ReservedNames;
+import io.leasehold.lease.internal.node.call.Tenants;
+import io.leasehold.lease.internal.node.grant.NodeSession;
+import io.leasehold.lease.internal.node.memory.Allocation;
+import io.leasehold.lease.internal.node.memory.Atomics;
+import io.leasehold.lease.internal.node.memory.NodeHeap;
+import io.leasehold.lease.internal.protocol.ControlMessage.Done;
+import io.leasehold.lease.internal.protocol.ControlMessage.Forward;
+import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
+import io.leasehold.lease.internal.protocol.ControlMessage.Reply;
+import io.leasehold.lease.internal.protocol.ControlMessage.Seal;
+import io.leasehold.lease.internal.protocol.ControlMessage.Unseal;
+import io.leasehold.lease.internal.protocol.RefusedException;
+import io.leasehold.lease.internal.time.TimingWheel;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/// Keeps the pieces of heaps read-only while clients copy them to other nodes. Only the control thread uses it.
+///
+/// A seal lapses unless its client extends it, and only an unbroken one lets that client replace the heap. A client that dies or pauses
+/// in a move therefore loses no write.
+final class Seals {
+    private static final long TERM_NANOS = 3_000_000_000L;
+
+    private final MemoryDesk desk;
+    private final SessionTable sessions;
+    private final Tenants tenants;
+    private final Supplier<Atomics> atomics;
+    private final TimingWheel<Runnable> wheel;
+    private final LongSupplier clock;
+    private final Map<NodeHeap, Held> held = new HashMap<>();
+
+    private record Held(long seal, TimingWheel.Timer<Runnable> lapse) {
+    }
+
+    Seals(MemoryDesk desk, SessionTable sessions, Tenants tenants, Supplier<Atomics> atomics, TimingWheel<Runnable> wheel,
+            LongSupplier clock) {
+        this.desk = desk;
+        this.sessions = sessions;
+        this.tenants = tenants;
+        this.atomics = atomics;
+        this.wheel = wheel;
+        this.clock = clock;
+    }
+
+    Reply seal(NodeSession session, Seal request) throws RefusedException {
+        NodeHeap heap = desk.heap(session, request.heap());
+        if (request.isNew()) {
+            begin(heap, request.seal());
+        }
+        TimingWheel.Timer<Runnable> lapse = require(heap, request.seal()).lapse;
+        wheel.cancel(lapse);
+        wheel.set(lapse, clock.getAsLong() + TERM_NANOS);
+        return new Done();
+    }
+
+    private void begin(NodeHeap heap, long seal) throws RefusedException {
+        // A move needs no right to destroy, so it must not reach what a name leads to.
+        if (ReservedNames.ownerOf(heap.name()).isEmpty() || ReservedNames.idOf(heap.name()) == 0) {
+            throw MemoryDesk.bad("heap '" + heap.name() + "' is no partition");
+        }
+        if (held.putIfAbsent(heap, new Held(seal, new TimingWheel.Timer<>(() -> end(heap)))) != null) {
+            throw new RefusedException(Reason.CONFLICT, "another client is moving '" + heap.name() + "'");
+        }
+        heap.users().setSealed(true);
+        tenants.endAll(heap);
+        List.copyOf(heap.spaces()).forEach(sessions::evictWriters);
+    }
+
+    private Held require(NodeHeap heap, long seal) throws RefusedException {
+        Held found = held.get(heap);
+        if (found == null || found.seal != seal) {
+            throw new RefusedException(Reason.CONFLICT, "the seal on '" + heap.name() + "' has lapsed");
+        }
+        return found;
+    }
+
+    Reply unseal(NodeSession session, Unseal request) throws RefusedException {
+        NodeHeap heap = desk.heap(session, request.heap());
+        wheel.cancel(require(heap, request.seal()).lapse);
+        end(heap);
+        return new Done();
+    }
+
+    private void end(NodeHeap heap) {
+        held.remove(heap);
+        heap.users().setSealed(false);
+        tenants.endAll(heap);
+    }
+
+    Reply forward(NodeSession session, Forward request) throws RefusedException {
+        NodeHeap heap = desk.heap(session, request.heap());
+        TimingWheel.Timer<Runnable> lapse = require(heap, request.seal()).lapse;
+        if (request.table() != 0) {
+            Allocation table = desk.heap(session, request.table()).root();
+            long offset = request.offset();
+            if (offset < 0 || offset % Long.BYTES != 0 || offset > table.lengthBytes() - Long.BYTES) {
+                throw MemoryDesk.bad("offset " + offset + " is no word of the root");
+            }
+            // No client may still read the old copy when another finds the new one.
+            tenants.endAll(heap);
+            List.copyOf(heap.spaces()).forEach(sessions::evict);
+            if (!atomics.get().compareAndSet(table.offset() + offset, request.expected(), request.word())) {
+                throw new RefusedException(Reason.CONFLICT, "the table no longer leads to '" + heap.name() + "'");
+            }
+        }
+        wheel.cancel(lapse);
+        held.remove(heap);
+        desk.destroy(heap);
+        return new Done();
+    }
+}
