@@ -194,6 +194,7 @@ public final class ReplicationNode implements DurableNode {
 
     private void keep(Admission admission, Neighbours neighbours, ClusterClient client, Surroundings surroundings) {
         try {
+            Announcer announcer = new Announcer(node);
             while (!data.identity().hasJoined()) {
                 admission.tryJoin();
                 if (!data.identity().hasJoined() && stopping.await(ROUND.toMillis(), TimeUnit.MILLISECONDS)) {
@@ -204,6 +205,7 @@ public final class ReplicationNode implements DurableNode {
             groups = all;
             Keeper keeper = new Keeper(data, all, admission, neighbours, client, health);
             for (long round = 0; keeper.round(); round++) {
+                announcer.announce(client.peers().layout());
                 if (round % ROUNDS_PER_POLL == 0) {
                     neighbours.poll(!all.where(structures -> !structures.objects().isEmpty()).isEmpty());
                 }

@@ -2,6 +2,7 @@ package io.leasehold.structures;
 
 import com.google.common.base.Preconditions;
 import com.google.common.base.Utf8;
+import io.leasehold.lease.AccessPolicy;
 import io.leasehold.structures.internal.arena.FaultHandler;
 import io.leasehold.structures.internal.arena.Frames;
 import io.leasehold.structures.internal.arena.MappedFrames;
@@ -82,7 +83,8 @@ public final class ArenaBuilder {
         // What has to be closed if the next step fails.
         Runnable undo = frames::close;
         try {
-            Nodes nodes = new Nodes(opener.session(), settings.timeout(), opener.pacing());
+            Opener home = name == null ? opener : opener.home(AccessPolicy.Kind.NAMED, name, settings.timeout());
+            Nodes nodes = new Nodes(home.session(), settings.timeout(), opener.pacing());
             Store store = name == null ? new TemporaryStore(nodes) : NamedStore.open(nodes, name, opener.pacing().random());
             undo = () -> {
                 frames.close();

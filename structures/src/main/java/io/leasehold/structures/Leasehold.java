@@ -11,6 +11,7 @@ import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.rdma.Tls;
+import io.leasehold.rdma.internal.shared.InternalApi;
 import io.leasehold.structures.internal.bytes.MemoryType;
 import io.leasehold.structures.internal.counter.CounterType;
 import io.leasehold.structures.internal.inventory.Inventory;
@@ -67,8 +68,8 @@ public final class Leasehold implements AutoCloseable {
         this.closeRest = closeRest;
     }
 
-    private Leasehold(Supplier<Session> session, Runnable closeRest) {
-        this(new Opener(session, SystemSources.PACING, StructureTypes.ALL), closeRest);
+    private static Opener openerOf(Supplier<Session> session) {
+        return new Opener(session, SystemSources.PACING, StructureTypes.ALL);
     }
 
     /// Connects with the default options; see [Builder#nodes(String)].
@@ -92,10 +93,16 @@ public final class Leasehold implements AutoCloseable {
         return builder().embedded(NodeOptions.ofMemory(EMBEDDED_BYTES), data).connect();
     }
 
-    /// Returns a client on a session that the caller owns. Closing the client closes only its handles.
+    /// Returns a client on a session that the caller owns, with that session's names. Closing the client closes only its handles.
     public static Leasehold on(Session session) {
         Objects.requireNonNull(session, "session");
-        return new Leasehold(() -> session, () -> { });
+        return new Leasehold(openerOf(() -> session), () -> { });
+    }
+
+    /// As [#on], but a member of a durable cluster stands for all, as it does for [#connect].
+    @InternalApi
+    public static Leasehold through(Session session) {
+        return new Leasehold(openerOf(() -> session).joiningCluster(), () -> { });
     }
 
     /// Returns a builder for a client with other options.
@@ -148,7 +155,8 @@ public final class Leasehold implements AutoCloseable {
         return locks.computeIfAbsent(name, _ -> new RemoteLock(opener, name, InstantSource.system()));
     }
 
-    /// The structures that the client may read, by name. It takes a few round trips for each.
+    /// The structures that the client may read, by name. It takes a few round trips for each. One whose node is down has the
+    /// [type][StructureInfo#type] `unreachable`.
     ///
     /// @throws UnsupportedOperationException if a node is of version 0.1.0, which cannot list them; [#describe] works there
     public List<StructureInfo> list() {
@@ -196,7 +204,8 @@ public final class Leasehold implements AutoCloseable {
         if (structure.replicas() > 0) {
             opener.destroy(structure.description.type(), structure.name());
         } else {
-            structure.description.type().destroy(opener, structure.name());
+            Opener home = structure.found.isOfCluster() ? opener.cluster().orElse(opener) : opener;
+            structure.description.type().destroy(home, structure.name());
         }
     }
 
@@ -264,8 +273,8 @@ public final class Leasehold implements AutoCloseable {
         private Builder() {
         }
 
-        /// Connects to `host:port`, or to the cluster of a list such as `db1:7471,db2:7471`, whose nodes were started with the numbers 0,
-        /// 1 and so on in that order. A cluster has its own namespace, apart from that of each single node.
+        /// Connects to `host:port`, or to the cluster of a list such as `db1:7471,db2:7471`, in any order. Any member of a durable
+        /// cluster leads to all. A cluster of other nodes has its own namespace, apart from that of each single node.
         ///
         /// @throws IllegalArgumentException if the list is empty, or an address is malformed or repeated
         public Builder nodes(String nodes) {
@@ -321,7 +330,7 @@ public final class Leasehold implements AutoCloseable {
                 if (!isLazy) {
                     connection.session();
                 }
-                return new Leasehold(connection::session, () -> {
+                return new Leasehold(openerOf(connection::session).joiningCluster(), () -> {
                     connection.close();
                     closeNode.run();
                 });

@@ -63,7 +63,7 @@ public final class MapBuilder<K, V> {
     }
 
     /// Has the handle go on with an empty map when this one is destroyed, or is lost with a restarted node. That suits caches. In a
-    /// cluster the handle also discards what the other nodes still hold.
+    /// cluster only that node's partitions start empty, unless the map is [#unpartitioned].
     public MapBuilder<K, V> recreateIfLost() {
         settings = settings.recreating();
         return this;
@@ -83,10 +83,17 @@ public final class MapBuilder<K, V> {
         return this;
     }
 
-    /// Spreads the keys of a new replicated map over up to 64 groups, so that it can outgrow one node and its writes have several leaders.
-    /// A map that exists stays as it is.
+    /// Divides the keys of a new map into up to 64 partitions, each of which must fit one node. A replicated map has one by default, and
+    /// any other in a cluster at least 15. A map that exists stays as it is.
     public MapBuilder<K, V> partitions(int count) {
         settings = settings.withPartitions(count);
+        return this;
+    }
+
+    /// Creates a cluster's map as one table over all nodes, which clients of 0.1.0 and 0.2.0 can open. It is slower, cannot move, and may
+    /// lose most keys with one node. A map that exists stays as it is.
+    public MapBuilder<K, V> unpartitioned() {
+        settings = settings.unpartitioned();
         return this;
     }
 

@@ -10,7 +10,7 @@ import java.util.stream.Stream;
 
 /// What a name of a node or a cluster stands for, and how to open it. Immutable.
 public final class StructureInfo {
-    private final Inventory.Found found;
+    final Inventory.Found found;
     final Description description;
 
     /// What can have a name.

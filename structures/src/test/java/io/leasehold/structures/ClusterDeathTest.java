@@ -102,7 +102,7 @@ final class ClusterDeathTest {
     }
 
     private static RemoteHashMap<Long, String> map(Session session) {
-        return RemoteHashMap.open(session, "m", Codec.LONG, Codec.UTF_8, MAP);
+        return Leasehold.on(session).map("m", Codec.LONG, Codec.UTF_8).options(MAP).unpartitioned().open();
     }
 
     /// A map that reports each failure at once. A handle would wait for the dead node, which [ReconnectingTest] checks.

@@ -27,7 +27,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Structures that lie on three memory nodes of this JVM.
 @Timeout(180)
@@ -65,13 +67,14 @@ final class ClusterStructuresTest {
     }
 
     @ParameterizedTest
-    @EnumSource(Protection.class)
-    void aMapLiesOnAllNodes(Protection protection) {
+    @CsvSource({"NONE, false", "STRUCTURE, false", "BLOCK, false", "BLOCK, true"})
+    void aMapLiesOnAllNodes(Protection protection, boolean isPartitioned) {
         int count = protection == Protection.BLOCK ? 1_000 : Tier.of(1_000, 5_000);
         Session session = session();
         Map<Long, String> model = new HashMap<>();
         MapOptions options = MAP.withProtection(protection);
-        try (RemoteHashMap<Long, String> map = RemoteHashMap.open(session, "m", Codec.LONG, Codec.UTF_8, options)) {
+        var builder = Leasehold.on(session).map("m", Codec.LONG, Codec.UTF_8).options(options);
+        try (RemoteHashMap<Long, String> map = (isPartitioned ? builder : builder.unpartitioned()).open()) {
             for (long key = 0; key < count; key++) {
                 map.put(key, "value " + key);
                 model.put(key, "value " + key);
@@ -148,7 +151,8 @@ final class ClusterStructuresTest {
     @Test
     void whatIsFullElsewhereGoesOn() {
         Session session = session();
-        try (RemoteHashMap<Long, String> map = RemoteHashMap.open(session, "m", Codec.LONG, Codec.UTF_8, MAP)) {
+        try (RemoteHashMap<Long, String> map =
+                Leasehold.on(session).map("m", Codec.LONG, Codec.UTF_8).options(MAP).unpartitioned().open()) {
             map.put(0L, "first");
             for (NodeUsage usage : session.usage()) {
                 if (usage.node() != 0) {
@@ -173,8 +177,11 @@ final class ClusterStructuresTest {
         }
     }
 
-    @Test
-    void mapAndQueueAreLinearizableOverThreeNodes() throws Exception {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void mapAndQueueAreLinearizableOverThreeNodes(boolean isPartitioned) throws Exception {
+        var builder = Leasehold.on(session()).map(HammerClient.MAP_NAME, Codec.UTF_8, Codec.LONG).options(HammerClient.MAP);
+        (isPartitioned ? builder : builder.unpartitioned()).open().close();
         long seed = Long.getLong("leasehold.hammer.seed", RunSeed.value());
         try (HammerCrew crew = new HammerCrew(seed)) {
             for (Link link : List.of(Link.LOCAL, Link.TCP, Link.TCP)) {

@@ -41,7 +41,7 @@ final class IdleClusterTest {
     }
 
     private static RemoteHashMap<Long, Long> open(Session session, MapOptions options) {
-        return RemoteHashMap.open(session, "map", Codec.LONG, Codec.LONG, options);
+        return Leasehold.on(session).map("map", Codec.LONG, Codec.LONG).options(options).unpartitioned().open();
     }
 
     private void awaitSessions(int count) {

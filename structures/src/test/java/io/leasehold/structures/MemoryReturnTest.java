@@ -43,7 +43,8 @@ final class MemoryReturnTest {
     }
 
     private static RemoteHashMap<Integer, byte[]> map(Session session, String name) {
-        return RemoteHashMap.open(session, name, Codec.INT, Codec.BYTES, MapOptions.defaults().withGroupsPerSubtable(8).withTimeout(LONG));
+        return Leasehold.on(session).map(name, Codec.INT, Codec.BYTES).unpartitioned()
+                .options(MapOptions.defaults().withGroupsPerSubtable(8).withTimeout(LONG)).open();
     }
 
     private static byte[] value(int key) {

@@ -168,8 +168,8 @@ final class ReconnectingTest {
         MapOptions small = MapOptions.defaults().withGroupsPerSubtable(2).withTimeout(LONG);
         Map<Integer, Integer> entries = IntStream.range(0, 500).boxed().collect(Collectors.toMap(key -> key, key -> key));
         try (Leasehold client = Leasehold.builder().nodes(addresses).listener((_, state) -> states.add(state)).connect()) {
-            var map = client.map("map", Codec.INT, Codec.INT).options(small).open();
-            var cache = client.map("cache", Codec.INT, Codec.INT).options(small).recreateIfLost().open();
+            var map = client.map("map", Codec.INT, Codec.INT).options(small).unpartitioned().open();
+            var cache = client.map("cache", Codec.INT, Codec.INT).options(small).unpartitioned().recreateIfLost().open();
             map.putAll(entries);
             cache.putAll(entries);
             Iterator<Integer> before = cache.keySet().iterator();

@@ -59,7 +59,8 @@ final class SizesTest {
         MapOptions options = MapOptions.defaults().withGroupsPerSubtable(2).withTimeout(LONG);
         int count = 45_000;
         try (Deployment deployment = new Deployment(nodes, Link.LOCAL);
-                var early = RemoteHashMap.open(deployment.connect(Deployment.WRITER), "map", Codec.INT, Codec.INT, options)) {
+                var early = Leasehold.on(deployment.connect(Deployment.WRITER)).map("map", Codec.INT, Codec.INT).options(options)
+                        .unpartitioned().open()) {
             early.put(0, 0);
             List<Session> writers = List.of(deployment.connect(Deployment.WRITER), deployment.connect(Deployment.WRITER));
             IntStream.range(0, 2).parallel().forEach(writer -> {

@@ -1,10 +1,12 @@
 package io.leasehold.tools;
 
+import io.leasehold.lease.NodeUsage;
 import io.leasehold.structures.QueueOptions;
 import io.leasehold.structures.StructureInfo;
 import io.leasehold.structures.StructureInfo.Kind;
 import io.leasehold.tools.types.Types;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -45,16 +47,20 @@ final class NameCommands {
     }
 
     @Command(name = "ls", mixinStandardHelpOptions = true,
-            description = "Lists the structures that the client may read. A cluster has other names than each of its nodes.")
+            description = "Lists the structures that the client may read.")
     static int list(@Mixin Client io) throws IOException, InterruptedException {
         return io.run(client -> {
             List<StructureInfo> all = client.list();
+            List<Integer> responding = client.session().cluster().successor(Duration.ZERO).usage().stream().map(NodeUsage::node).toList();
+            client.session().cluster().nodes().stream().filter(node -> !responding.contains(node))
+                    .forEach(node -> io.note("node " + node + " does not respond, so what it holds without replicas is unreachable"));
             if (io.isJson()) {
                 all.forEach(info -> io.print(fields(info), 0));
                 return ExitStatus.OK;
             }
             Table table = new Table("NAME", "KIND", "CODECS", "REPLICAS", "MEMORY");
-            all.forEach(info -> table.row(List.of(Terminal.quoted(info.name()), info.kind().toString(),
+            all.forEach(info -> table.row(List.of(Terminal.quoted(info.name()),
+                    info.kind() == Kind.OTHER ? info.type() : info.kind().toString(),
                     info.codecs().isEmpty() ? "-" : Terminal.quoted(String.join(", ", info.codecs())),
                     info.replicas() == 0 ? "-" : String.valueOf(info.replicas()), info.bytes() == 0 ? "-" : Quantity.bytes(info.bytes()))));
             table.lines().forEach(io::println);

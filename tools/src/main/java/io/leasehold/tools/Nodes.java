@@ -79,7 +79,7 @@ final class Nodes {
             SessionOptions timed = options.withTimeouts(timeout, Comparators.max(timeout, options.requestTimeout()));
             Cluster nodes = found != null ? found : Cluster.parse(String.join(",", addresses), timed);
             // A session fails at once where no node listens, whereas a client's builder would wait for one.
-            return new Connection(Leasehold.on(found == null && nodes.members().size() == 1
+            return new Connection(Leasehold.through(found == null && nodes.members().size() == 1
                     ? Session.connect(nodes.member(0).address(), timed, tls) : Session.connect(nodes, timed, tls)), found);
         } catch (RuntimeException e) {
             try (found) {

@@ -25,7 +25,7 @@ import java.util.stream.Stream;
 ///
 /// This class, [StoredData] and [SharedData] also run on each release, so they may use only the API of 0.1.0.
 final class Client implements AutoCloseable {
-    enum Step { STORE, READ_AND_CHANGE, READ_CHANGED, DESTROY, FIND_NOTHING, CONTEND, COUNT, READ_WITHOUT_WRITE }
+    enum Step { STORE, READ_AND_CHANGE, READ_CHANGED, DESTROY, FIND_NOTHING, CONTEND, COUNT, READ_WITHOUT_WRITE, FIND_NEWER_FORMAT }
 
     private final Cluster cluster;
     private final Session session;
@@ -61,6 +61,8 @@ final class Client implements AutoCloseable {
             case CONTEND -> SharedData.contend(session);
             case COUNT -> SharedData.count(session);
             case READ_WITHOUT_WRITE -> readWithoutWrite();
+            case FIND_NEWER_FORMAT -> assertThatThrownBy(() -> RemoteHashMap.open(session, "stock", Codec.INT, Codec.INT))
+                    .isInstanceOf(IllegalArgumentException.class).hasMessageContaining("no map of this format");
         }
     }
 

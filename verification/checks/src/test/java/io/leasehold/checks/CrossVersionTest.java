@@ -20,6 +20,7 @@ import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.rdma.Link;
 import io.leasehold.structures.Codec;
+import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.RemoteHashMap;
 import io.leasehold.testkit.Await;
 import io.leasehold.testsupport.Tier;
@@ -48,7 +49,7 @@ final class CrossVersionTest {
             return Stream.of(List.of(old), List.of(old, old), List.of(CURRENT), List.of(CURRENT, CURRENT), List.of(old, CURRENT))
                     .map(versions -> arguments(release, link, versions));
         }));
-        Stream<Arguments> few = Stream.of(arguments(Release.V0_1_0, Link.SHARED_MEMORY, List.of(CURRENT)),
+        Stream<Arguments> few = Stream.of(arguments(Release.V0_1_0, Link.SHARED_MEMORY, List.of(CURRENT, CURRENT)),
                 arguments(Release.V0_1_0, Link.TCP, List.of(V0_1_0, CURRENT)),
                 arguments(Release.V0_2_0, Link.SHARED_MEMORY, List.of(V0_2_0, CURRENT)));
         return Tier.of(few, all);
@@ -66,12 +67,19 @@ final class CrossVersionTest {
             current.run(Client.Step.DESTROY);
             current.run(Client.Step.FIND_NOTHING);
 
+            Leasehold builders = Leasehold.on(current.session());
+            builders.map("map", Codec.UTF_8, Codec.UTF_8).options(StoredData.MAP).unpartitioned().open().close();
             current.run(Client.Step.STORE);
             released.run(Client.Step.READ_AND_CHANGE);
             current.run(Client.Step.READ_CHANGED);
             released.run(Client.Step.DESTROY);
             released.run(Client.Step.FIND_NOTHING);
 
+            if (versions.equals(List.of(CURRENT, CURRENT))) {
+                builders.map("stock", Codec.INT, Codec.INT).open().close();
+                released.run(Client.Step.FIND_NEWER_FORMAT);
+                builders.map("counts", Codec.INT, Codec.INT).options(StoredData.MAP).unpartitioned().open().close();
+            }
             released.begin(Client.Step.CONTEND);
             current.run(Client.Step.CONTEND);
             released.await(Client.Step.CONTEND);

@@ -9,6 +9,7 @@ import io.leasehold.lease.SessionOptions;
 import io.leasehold.simulation.Fleet.Node;
 import io.leasehold.simulation.Fleet.User;
 import io.leasehold.structures.Codec;
+import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.MapOptions;
 import io.leasehold.structures.RemoteHashMap;
 import io.leasehold.testkit.simulation.Simulation;
@@ -128,8 +129,8 @@ final class ScaleRun {
 
     /// Small subtables spread few entries over many nodes.
     private RemoteHashMap<Long, Long> fill(User client, long entries) {
-        RemoteHashMap<Long, Long> map = RemoteHashMap.open(client.session(), "map", Codec.LONG, Codec.LONG,
-                MapOptions.defaults().withGroupsPerSubtable(2).withMaxDepth(12).withLocationCacheEntries(64));
+        RemoteHashMap<Long, Long> map = Leasehold.on(client.session()).map("map", Codec.LONG, Codec.LONG).unpartitioned()
+                .options(MapOptions.defaults().withGroupsPerSubtable(2).withMaxDepth(12).withLocationCacheEntries(64)).open();
         for (long key = fleet.clients.indexOf(client); key < entries; key += fleet.clients.size()) {
             map.put(key, key);
         }

@@ -4,6 +4,7 @@ import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.LeaseExpiredException;
+import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.structures.internal.async.HandleTimer;
 import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.memory.StaleAccess;
@@ -170,7 +171,8 @@ public final class Handle<E extends Engine<E>> implements Calls<E> {
         return call(step, (engine, function) -> function.apply(engine), waits);
     }
 
-    private <A, T extends @Nullable Object> T call(A argument, BiFunction<E, A, T> step, boolean waits) {
+    /// As [#call(boolean, Function)], with an argument.
+    public <A, T extends @Nullable Object> T call(A argument, BiFunction<E, A, T> step, boolean waits) {
         Attachment<E> first = null;
         try {
             first = enter().noteUse();
@@ -271,6 +273,16 @@ public final class Handle<E extends Engine<E>> implements Calls<E> {
         return current.engine;
     }
 
+    /// Whether it is connected, and has not found the structure destroyed. It does not ask the node.
+    public boolean isLive() {
+        try {
+            current.memory.requireNotDestroyed();
+            return current.memory.isConnected();
+        } catch (NoSuchNameException _) {
+            return false;
+        }
+    }
+
     /// Whether it reconnects, and can wait at the node.
     public boolean hasSession() {
         return origin != null;
@@ -287,7 +299,7 @@ public final class Handle<E extends Engine<E>> implements Calls<E> {
     }
 
     /// Lets go of a structure that is gone. Later calls still fail with what has become of it.
-    void abandon() {
+    public void abandon() {
         current.retire();
         releaseOrigin();
     }

@@ -4,6 +4,7 @@ import com.google.common.base.Suppliers;
 import io.leasehold.lease.RemoteHeap;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionHold;
+import io.leasehold.lease.internal.names.ReservedNames;
 import io.leasehold.structures.Protection;
 import io.leasehold.structures.internal.memory.leased.HeapEvents;
 import io.leasehold.structures.internal.memory.leased.HeapMemory;
@@ -66,7 +67,7 @@ public final class Origin {
 
     /// Has a handle that the program drops [#release] too. Only a cluster's session can go idle.
     void releaseAfter(Object handle) {
-        if (session.isOfCluster()) {
+        if (session.isOfCluster() || ReservedNames.ownerOf(heap.name()).isPresent()) {
             CLEANER.get().register(handle, this::release);
         }
     }

@@ -2,14 +2,18 @@ package io.leasehold.structures.internal.inventory;
 
 import com.google.common.base.Suppliers;
 import io.leasehold.lease.AccessPolicy;
+import io.leasehold.lease.NameEntry;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.lease.OutcomeUnknownException;
+import io.leasehold.lease.RemoteHeap;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.internal.names.ReservedNames;
 import io.leasehold.structures.internal.replicated.protocol.Structure;
 import io.leasehold.structures.internal.retry.Retry;
 import io.leasehold.structures.internal.retry.TimeLimit;
 import io.leasehold.structures.internal.type.Description;
+import io.leasehold.structures.internal.type.HeapType;
 import io.leasehold.structures.internal.type.Opener;
 import io.leasehold.structures.internal.type.Replication;
 import io.leasehold.structures.internal.type.StructureType;
@@ -27,14 +31,17 @@ public final class Inventory {
     private final Supplier<List<String>> namesAtNodes = Suppliers.memoize(this::namesAtNodes);
 
     /// A structure, and where it lies. `StructureInfo` explains the components.
-    public record Found(Description description, int replicas, int partitions, long bytes) {
+    public record Found(Description description, int replicas, int partitions, long bytes, boolean isOfCluster) {
+        Found(Description description, int replicas, int partitions, long bytes) {
+            this(description, replicas, partitions, bytes, false);
+        }
     }
 
-    /// A heap that no kind recognises.
-    private record Other(String name) implements StructureType {
+    /// A heap that no kind recognises, or anything whose node is down.
+    private record Other(String name, boolean isHeap) implements StructureType {
         @Override
-        public void destroy(Opener opener, String heap) {
-            opener.destroying(heap, TimeLimit.DEFAULT, now -> now.destroyHeap(heap));
+        public void destroy(Opener opener, String other) {
+            opener.destroying(other, TimeLimit.DEFAULT, isHeap ? now -> now.destroyHeap(other) : now -> now.freeNamed(other));
         }
     }
 
@@ -44,15 +51,41 @@ public final class Inventory {
 
     public Stream<Found> list() {
         List<Structure> replicated = opener.replication(TimeLimit.DEFAULT).map(Replication::list).orElse(List.of());
-        return Stream.concat(replicated.stream().map(this::of), look(Session::names).orElseThrow().stream()
-                .filter(entry -> !ReservedNames.isInternal(entry.name()))
-                .map(entry -> entry.kind() == AccessPolicy.Kind.HEAP ? heap(entry.name(), entry.bytes()) : memory(entry.name()))
-                .flatMap(Optional::stream));
+        return Stream.concat(replicated.stream().map(this::of), unreplicated());
+    }
+
+    /// A member lists the names of its cluster in place of their parts.
+    private Stream<Found> unreplicated() {
+        Optional<Inventory> all = opener.cluster().map(Inventory::new);
+        Stream<NameEntry> own = all.isPresent() && !all.get().opener.session().roster().seemsWell(opener.session().nodes().getFirst())
+                ? Stream.of() : look(Session::names).orElseThrow().stream();
+        return Stream.concat(all.stream().flatMap(Inventory::unreplicated), own.filter(entry -> !ReservedNames.isInternal(entry.name()))
+                .filter(entry -> all.isEmpty() || !ReservedNames.isLikePart(ReservedNames.ownerOf(entry.name()).orElse(entry.name())))
+                .map(this::of).flatMap(Optional::stream));
+    }
+
+    /// A cluster's list does not wait for a node that is down.
+    private Optional<Found> of(NameEntry entry) {
+        boolean isHeap = entry.kind() == AccessPolicy.Kind.HEAP;
+        try {
+            if (opener.session().isOfCluster() && !Opener.has(opener.session().successor(Duration.ZERO), entry.kind(), entry.name())) {
+                return Optional.empty();
+            }
+        } catch (NodeUnavailableException | OutcomeUnknownException _) {
+            return Optional.of(new Found(Description.of(new Other("unreachable", isHeap), entry.name()), 0, 1, entry.bytes(), true));
+        }
+        return isHeap ? heap(entry.name(), entry.bytes()) : memory(entry.name());
+    }
+
+    private Inventory home(AccessPolicy.Kind kind, String name) {
+        return new Inventory(opener.home(kind, name, TimeLimit.fixed(Duration.ZERO)));
     }
 
     public Optional<Found> describe(String name) {
-        return opener.replication(TimeLimit.DEFAULT).flatMap(catalogue -> catalogue.find(name)).map(this::of).or(() -> heap(name, 0))
-                .or(() -> memory(name)).or(() -> memory(ReservedNames.LOCK_PREFIX + name));
+        String lock = ReservedNames.LOCK_PREFIX + name;
+        return opener.replication(TimeLimit.DEFAULT).flatMap(catalogue -> catalogue.find(name)).map(this::of)
+                .or(() -> home(AccessPolicy.Kind.HEAP, name).heap(name, 0)).or(() -> home(AccessPolicy.Kind.NAMED, name).memory(name))
+                .or(() -> home(AccessPolicy.Kind.NAMED, lock).memory(lock));
     }
 
     /// Returns nothing if the name does not exist, or not any more.
@@ -71,12 +104,15 @@ public final class Inventory {
     private Optional<Found> memory(String name) {
         return look(now -> now.open(name)).flatMap(memory -> opener.types().stream()
                 .flatMap(type -> type.recognise(opener.session(), memory, namesAtNodes).stream()).findFirst()
-                .map(description -> new Found(description, 0, 1, memory.lengthBytes())));
+                .map(description -> new Found(description, 0, 1, memory.lengthBytes(), opener.session().isOfCluster())));
     }
 
     private Optional<Found> heap(String name, long bytes) {
-        return look(now -> opener.heaps().recognise(name, now.openHeap(name)))
-                .map(description -> new Found(description.orElse(Description.of(new Other("other"), name)), 0, 1, bytes));
+        return look(now -> {
+            RemoteHeap heap = now.openHeap(name);
+            Description found = opener.heaps().recognise(name, heap).orElse(Description.of(new Other("other", true), name));
+            return new Found(found, 0, found.type() instanceof HeapType type ? type.partitions(heap) : 1, bytes, now.isOfCluster());
+        });
     }
 
     private List<String> namesAtNodes() {

@@ -65,9 +65,9 @@ public final class Tenure {
     ///
     /// @throws LeaseConflictException if the lock was freed meanwhile; even `tryLock` then has to try again
     public static Optional<Tenure> begin(Session session, String name, Duration timeout, InstantSource wallClock) {
-        // A cluster keeps its names on node 0. A holder on another node would not notice that a restart has given the name away.
+        // A lock lies beside its name. A holder on another node would not notice that a restart has given the name away.
         NamedMemory memory = session.openOrCreate(name, ReservedNames.LOCK_BYTES,
-                session.isOfCluster() ? Placement.on(0) : Placement.anywhere());
+                session.isOfCluster() ? Placement.on(session.roster().lockNode()) : Placement.anywhere());
         Session part = session.isOfCluster() ? session.on(memory.address().node()) : session;
         Cells cells = new Cells(part, memory, Comparators.min(LIFE, part.maxTerm()));
         Duration wait = Comparators.min(timeout, Comparators.min(WAIT, cells.period().dividedBy(2)));

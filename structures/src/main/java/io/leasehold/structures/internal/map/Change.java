@@ -67,6 +67,7 @@ public final class Change<V> implements Intent<V> {
     private boolean wasPresent;
     private Action action = Action.KEEP;
     private boolean isDone;
+    private @Nullable LocationCache locatedIn;
     private long slot;
     private long word;
     private int blockBytes;
@@ -188,7 +189,8 @@ public final class Change<V> implements Intent<V> {
     }
 
     @Override
-    public void located(long newSlot, long newWord, int newBlockBytes, long newSince) {
+    public void located(@Nullable LocationCache map, long newSlot, long newWord, int newBlockBytes, long newSince) {
+        locatedIn = map;
         since = newSince;
         slot = newSlot;
         word = newWord;
@@ -198,15 +200,15 @@ public final class Change<V> implements Intent<V> {
     /// Lets a conditional replacement decide without reading the entry, since `earlier` has stored the value that it expects. That value
     /// must not expire.
     Change<V> after(Change<V> earlier, Stored<V> stored) {
-        located(earlier.slot, earlier.word, earlier.blockBytes, earlier.since);
+        located(earlier.locatedIn, earlier.slot, earlier.word, earlier.blockBytes, earlier.since);
         known = word == 0 ? null : stored.bytes();
         return this;
     }
 
     @Override
-    public @Nullable MemorySegment recall(LocationCache.Location into) {
+    public @Nullable MemorySegment recall(LocationCache map, LocationCache.Location into) {
         // A retry must not pair the value with a location that the first attempt has found.
-        MemorySegment once = known;
+        MemorySegment once = map.equals(locatedIn) ? known : null;
         known = null;
         if (once != null) {
             into.set(slot, word, blockBytes, since);

@@ -2,6 +2,7 @@ package io.leasehold.structures.internal.map;
 
 import io.leasehold.structures.MapOptions;
 import io.leasehold.structures.internal.handle.Calls;
+import io.leasehold.structures.internal.handle.Handle;
 import io.leasehold.structures.internal.handle.Pinned;
 import io.leasehold.structures.internal.map.layout.MapRoot;
 import io.leasehold.structures.internal.map.state.MapCodecs;
@@ -23,8 +24,12 @@ public final class DirectMap<K, V> implements MapStore<K, V> {
         janitor = new JanitorTimer<>(calls);
     }
 
+    Handle<MapEngine<K, V>> handle() {
+        return calls.handle();
+    }
+
     private MapContext<K, V> context() {
-        return calls.handle().engine().context();
+        return handle().engine().context();
     }
 
     @Override

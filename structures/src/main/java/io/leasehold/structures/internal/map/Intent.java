@@ -49,13 +49,15 @@ sealed interface Intent<V> permits Change, Remapping {
     Action absent();
 
     /// Notes where the entry is after the operation.
-    default void located(long slot, long word, int blockBytes, long since) {
+    ///
+    /// @param map tells the map from one that takes its place, where the same address means something else
+    default void located(LocationCache map, long slot, long word, int blockBytes, long since) {
     }
 
     /// If it is known that a slot held a value that this intent replaces, sets `into` to that slot.
     ///
     /// @return that value, or `null`
-    default @Nullable MemorySegment recall(LocationCache.Location into) {
+    default @Nullable MemorySegment recall(LocationCache map, LocationCache.Location into) {
         return null;
     }
 

@@ -140,7 +140,7 @@ final class MapOperation<K, V> {
             since = next == MapStep.DONE ? Long.MAX_VALUE : Math.min(since, kept.since());
             return since;
         }
-        recalled = intent().recall(location);
+        recalled = intent().recall(context.locations(), location);
         isCached = recalled != null || (context.locations().find(tag, location) && context.isWorthTrying(location));
         if (!isCached) {
             return since;
@@ -712,7 +712,7 @@ final class MapOperation<K, V> {
         long withBucket = isCached && slot == location.slot() ? location.slotWithBucket()
                 : place.isKnown() ? pair.withBucket(place.subtable(), slot) : slot;
         context.locations().put(tag, withBucket, word, blockBytes, access.began());
-        intent().located(withBucket, word, blockBytes, access.began());
+        intent().located(context.locations(), withBucket, word, blockBytes, access.began());
     }
 
     /// Takes the block that the decision has replaced, and retires it.

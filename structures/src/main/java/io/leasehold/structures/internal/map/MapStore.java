@@ -47,5 +47,19 @@ public interface MapStore<K, V> extends Share.Store {
         public int to;
         /// Whether there may be more than [MapDriver#BATCH_KEYS], of which a failure may leave any undone.
         public boolean isLoad;
+
+        public Changes() {
+        }
+
+        Changes(String operation, boolean isLoad) {
+            this.operation = operation;
+            this.isLoad = isLoad;
+        }
+
+        void add(K key, Change<V> change) {
+            keys.add(key);
+            changes.add(change);
+            to++;
+        }
     }
 }

@@ -44,9 +44,10 @@ public final class Peers {
     ///
     /// @param session opens further sessions at the addresses in the catalogue
     public record Seeds(Session session, Supplier<List<Integer>> nodes, IntFunction<Session> connect) {
-        /// The nodes of a program's session.
+        /// The members, as a program's session follows them.
         public static Seeds of(Session session) {
-            return new Seeds(session, session::nodes, node -> session.successor(Duration.ZERO).on(node));
+            Session all = session.cluster();
+            return new Seeds(session, all::nodes, node -> all.successor(Duration.ZERO).on(node));
         }
     }
 

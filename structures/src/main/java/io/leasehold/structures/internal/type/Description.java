@@ -34,7 +34,7 @@ public record Description(StructureType type, String name, List<String> codecs, 
     }
 
     /// Refuses to take what the name stands for as this structure, unless it has this kind and these codecs.
-    void require(Description found) {
+    public void require(Description found) {
         requireKind(found.type.noun(), "");
         Preconditions.checkArgument(found.codecs.equals(codecs), "'%s' was created with the codecs %s, not %s", name, found.codecs, codecs);
     }

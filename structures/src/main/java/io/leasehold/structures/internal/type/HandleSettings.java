@@ -12,11 +12,13 @@ import java.util.Set;
 /// @param recreates whether the handle opens the name again when the structure is gone
 /// @param replicas 0 if the builder was told nothing: it then opens a replicated structure only if the name is one
 /// @param nodes those that are to hold a new structure; empty for any
+/// @param partitions 0 if the builder was told nothing, or [#UNPARTITIONED]
 /// @param isOneSided false to read only through the log
 public record HandleSettings(TimeLimit timeout, boolean recreates, int replicas, List<Integer> nodes, int partitions, boolean isOneSided) {
-    public static final HandleSettings DEFAULT = new HandleSettings(TimeLimit.DEFAULT, false, 0, List.of(), 1, true);
+    public static final HandleSettings DEFAULT = new HandleSettings(TimeLimit.DEFAULT, false, 0, List.of(), 0, true);
 
-    private static final int PARTITIONS_MAX = 64;
+    public static final int PARTITIONS_MAX = 64;
+    public static final int UNPARTITIONED = -1;
 
     /// The defaults of a builder whose method `setting` changes the timeout.
     public static HandleSettings of(String setting) {
@@ -50,6 +52,10 @@ public record HandleSettings(TimeLimit timeout, boolean recreates, int replicas,
     public HandleSettings withPartitions(int count) {
         Preconditions.checkArgument(count >= 1 && count <= PARTITIONS_MAX, "partitions %s is outside 1 to %s", count, PARTITIONS_MAX);
         return new HandleSettings(timeout, recreates, replicas, nodes, count, isOneSided);
+    }
+
+    public HandleSettings unpartitioned() {
+        return new HandleSettings(timeout, recreates, replicas, nodes, UNPARTITIONED, isOneSided);
     }
 
     public HandleSettings throughLog() {

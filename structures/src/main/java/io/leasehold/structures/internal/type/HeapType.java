@@ -1,6 +1,7 @@
 package io.leasehold.structures.internal.type;
 
 import com.google.common.collect.Range;
+import io.leasehold.lease.RemoteHeap;
 import io.leasehold.lease.internal.resident.ResidentMemory;
 import io.leasehold.structures.internal.handle.Service;
 import io.leasehold.structures.internal.memory.leased.LeaseTerms;
@@ -31,6 +32,10 @@ public interface HeapType extends StructureType {
     /// @throws IllegalArgumentException if that is damaged
     default Description describe(String name, MemorySegment header) {
         return Description.of(this, name);
+    }
+
+    default int partitions(RemoteHeap heap) {
+        return 1;
     }
 
     /// The length of the root that a client creates at a current node, at most.

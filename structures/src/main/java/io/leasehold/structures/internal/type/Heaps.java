@@ -4,8 +4,10 @@ import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.Lease;
 import io.leasehold.lease.LeaseConflictException;
+import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.LeaseExpiredException;
 import io.leasehold.lease.NoSuchNameException;
+import io.leasehold.lease.NodeRestartedException;
 import io.leasehold.lease.RemoteHeap;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.internal.names.ReservedNames;
@@ -15,6 +17,7 @@ import io.leasehold.structures.internal.handle.Engine;
 import io.leasehold.structures.internal.handle.Handle;
 import io.leasehold.structures.internal.handle.Origin;
 import io.leasehold.structures.internal.handle.Recreating;
+import io.leasehold.structures.internal.handle.Replaceable;
 import io.leasehold.structures.internal.handle.Share;
 import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.memory.leased.LeaseTerms;
@@ -39,8 +42,12 @@ public record Heaps(Opener opener) {
     ///
     /// @param rootBytes the length of a new root at the nodes of a session; one that exists may be shorter
     /// @param engine reads or creates the root
-    public record Use<E extends Engine<E>, S>(Protection protection, ToLongFunction<Session> rootBytes, Function<Memory, E> engine,
-            Function<Calls<E>, S> store) {
+    public record Use<E extends Engine<E>, S extends Share.Store>(Protection protection, ToLongFunction<Session> rootBytes,
+            Function<Memory, E> engine, Function<Calls<E>, S> store) implements Opener.Unreplicated<S> {
+        @Override
+        public Share<S> open(Heaps heaps, Description wanted, HandleSettings settings, List<?> options) {
+            return heaps.open(wanted, settings, options, this);
+        }
     }
 
     /// Opens the structure, or creates it.
@@ -49,24 +56,30 @@ public record Heaps(Opener opener) {
     <E extends Engine<E>, S extends Share.Store> Share<S> open(Description wanted, HandleSettings settings, List<?> options,
             Use<E, S> use) {
         TimeLimit timeout = settings.timeout();
-        Function<RemoteHeap, Handle<E>> attach = heap -> {
-            try {
-                Origin origin = new Origin(opener.session(), heap, use.protection, rootOf(wanted).terms(), opener.pacing());
-                return Handle.open(wanted.name(), origin, timeout, use.engine);
-            } catch (IllegalArgumentException e) {
-                recognise(wanted.name(), heap).ifPresent(wanted::require);
-                throw e;
-            }
-        };
+        Function<RemoteHeap, Handle<E>> attach = heap -> attach(wanted, timeout, use, heap);
         return onHeap(wanted, timeout, use, heap -> opener.shares().of(List.of(heap, wanted, settings, options), wanted.name(), () -> {
             Handle<E> first = attach.apply(heap);
-            return use.store.apply(!settings.recreates() ? first : new Recreating<>(first, () -> onHeap(wanted, timeout, use, attach),
-                    lost -> discard(wanted.name(), timeout, lost.heapName())));
+            return use.store.apply(!settings.recreates() ? first : new Recreating<>(new Replaceable<>(first, (gone, cause) -> {
+                discard(wanted.name(), timeout, gone.heapName(), cause);
+                Handle<E> next = onHeap(wanted, timeout, use, attach);
+                gone.abandon();
+                return next;
+            })));
         }));
     }
 
+    public <E extends Engine<E>> Handle<E> attach(Description wanted, TimeLimit timeout, Use<E, ?> use, RemoteHeap heap) {
+        try {
+            Origin origin = new Origin(opener.session(), heap, use.protection, rootOf(wanted).terms(), opener.pacing());
+            return Handle.open(wanted.name(), origin, timeout, use.engine);
+        } catch (IllegalArgumentException | AccessDeniedException e) {
+            recognise(wanted.name(), heap).ifPresent(wanted::require);
+            throw e;
+        }
+    }
+
     /// Applies `step` to the heap. If another client destroys that meanwhile, this starts over.
-    private <T> T onHeap(Description wanted, TimeLimit timeout, Use<?, ?> use, Function<RemoteHeap, T> step) {
+    public <T> T onHeap(Description wanted, TimeLimit timeout, Use<?, ?> use, Function<RemoteHeap, T> step) {
         Retry.Policy policy = (failure, deadline) -> failure instanceof LeaseConflictException
                 ? failure.getCause() instanceof NoSuchNameException : Retry.REPEATABLE.retries(failure, deadline);
         return opener.connected("opening '" + wanted.name() + "'", timeout, policy, now -> {
@@ -95,9 +108,9 @@ public record Heaps(Opener opener) {
     }
 
     /// Destroys what is left of a cluster's structure that has lost a node, unless the name means another one by now.
-    private void discard(String name, TimeLimit timeout, String heapName) {
+    public void discard(String name, TimeLimit timeout, String heapName, LeaseException cause) {
         try {
-            if (opener.session().isOfCluster()) {
+            if (cause instanceof NodeRestartedException && opener.session().isOfCluster()) {
                 opener.destroying(name, timeout, now -> now.destroyHeap(name, heap -> {
                     if (!heap.name().equals(heapName)) {
                         throw new CancellationException();
@@ -122,6 +135,9 @@ public record Heaps(Opener opener) {
 
     /// Describes the structure in a heap, unless it is unfinished, damaged, or only a part of a cluster's.
     public Optional<Description> recognise(String name, RemoteHeap heap) {
+        if (!opener.session().isOfCluster() && ReservedNames.ownerOf(name).isPresent()) {
+            return Optional.empty();
+        }
         MemorySegment header = header(heap);
         // A program may choose a name like that of a part, but only a cluster's root has a trailer.
         boolean mayBePart = !opener.session().isOfCluster() && ReservedNames.isLikePart(name);

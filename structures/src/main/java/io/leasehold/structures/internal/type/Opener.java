@@ -1,10 +1,13 @@
 package io.leasehold.structures.internal.type;
 
 import com.google.common.base.Preconditions;
+import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.NoSuchNameException;
+import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.Session;
 import io.leasehold.structures.internal.handle.Share;
 import io.leasehold.structures.internal.replicated.ClusterClient;
+import io.leasehold.structures.internal.replicated.protocol.Layout;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
 import io.leasehold.structures.internal.replicated.protocol.Structure;
 import io.leasehold.structures.internal.retry.Pacing;
@@ -22,9 +25,70 @@ import org.jspecify.annotations.Nullable;
 /// The way from a client to the structures behind its names. A replicated structure comes before an unreplicated one. Thread-safe.
 ///
 /// @param connection always returns the same session, which it may have to connect first
-public record Opener(Supplier<Session> connection, Pacing pacing, List<StructureType> types, Share.Table shares) {
+/// @param joinsCluster whether a session with one member of a durable cluster leads to that cluster's names too
+public record Opener(Supplier<Session> connection, Pacing pacing, List<StructureType> types, Share.Table shares, boolean joinsCluster) {
+    /// How a kind opens a structure that has no replicas.
+    public interface Unreplicated<S extends Share.Store> {
+        Share<S> open(Heaps heaps, Description wanted, HandleSettings settings, List<?> options);
+    }
+
     public Opener(Supplier<Session> connection, Pacing pacing, List<StructureType> types) {
-        this(connection, pacing, types, new Share.Table());
+        this(connection, pacing, types, new Share.Table(), false);
+    }
+
+    public Opener joiningCluster() {
+        return new Opener(connection, pacing, types, shares, true);
+    }
+
+    private boolean mayJoin() {
+        return joinsCluster && !session().isOfCluster() && session().isDurable();
+    }
+
+    /// The way to the names of the cluster, if the client has named only one of its members.
+    public Optional<Opener> cluster() {
+        if (!mayJoin()) {
+            return Optional.empty();
+        }
+        Session all = session().cluster();
+        if (all.nodes().size() == 1) {
+            all.roster().refresh();
+        }
+        return all.nodes().equals(session().nodes()) ? Optional.empty() : Optional.of(new Opener(() -> all, pacing, types, shares, false));
+    }
+
+    /// The way to an unreplicated name. What a member has under its own names comes first, and all else belongs to its cluster.
+    public Opener home(AccessPolicy.Kind kind, String name, TimeLimit timeout) {
+        return cluster().filter(all -> {
+            try {
+                // The member's own structure must not seem to be gone just because its connection broke.
+                Retry.Policy policy = (failure, deadline) -> Retry.REPEATABLE.retries(failure, deadline)
+                        && all.session().nodes().containsAll(session().nodes()) && !has(all.session().successor(Duration.ZERO), kind, name);
+                return !connected("looking '" + name + "' up", timeout, policy, now -> has(now, kind, name));
+            } catch (NodeUnavailableException _) {
+                return true;
+            }
+        }).orElse(this);
+    }
+
+    public static boolean has(Session now, AccessPolicy.Kind kind, String name) {
+        try {
+            Object _ = kind == AccessPolicy.Kind.HEAP ? now.openHeap(name) : now.open(name);
+            return true;
+        } catch (NoSuchNameException _) {
+            return false;
+        }
+    }
+
+    /// A member announces the others a moment after the catalogue has them, and until then seems to be alone.
+    private void awaitRoster(Layout layout, TimeLimit timeout) {
+        if (mayJoin() && layout.members().stream().filter(Layout.Member::isActive).count() > 1 && cluster().isEmpty()) {
+            connected("finding the members", timeout, Retry.REPEATABLE, now -> {
+                if (cluster().isEmpty() && now.cluster().roster().offersMoves(now.nodes().getFirst())) {
+                    throw NodeUnavailableException.of("the node has not heard of the others yet", null);
+                }
+                return now;
+            });
+        }
     }
 
     public Session session() {
@@ -45,11 +109,9 @@ public record Opener(Supplier<Session> connection, Pacing pacing, List<Structure
     /// @param options all else on which the store depends; handles share one only if these are equal
     /// @param plain `null` if the kind is always replicated
     public <S extends Share.Store> Share<S> open(Description wanted, HandleSettings settings, List<?> options,
-            BiFunction<ClusterClient, Structure, S> replicated, Heaps.@Nullable Use<?, S> plain) {
+            BiFunction<ClusterClient, Structure, S> replicated, @Nullable Unreplicated<S> plain) {
         String name = wanted.name();
         int replicas = settings.replicas();
-        Preconditions.checkArgument(replicas > 0 || settings.partitions() == 1,
-                "partitions need replicas: call replicas(1) or more as well");
         Preconditions.checkArgument(replicas == 0 || session().isDurable(), "'%s' needs %s durable nodes, and the client's node is not"
                 + " durable; start it with --data, or embed one by Leasehold.embedded(Path)", name, replicas);
         Replication catalogue = replication(settings.timeout()).orElse(null);
@@ -67,7 +129,10 @@ public record Opener(Supplier<Session> connection, Pacing pacing, List<Structure
         if (plain == null) {
             throw NoSuchNameException.of(noReplicated(wanted.type(), name) + "; replicas(…) creates it", null);
         }
-        return heaps().open(wanted, settings, options, plain);
+        if (catalogue != null) {
+            awaitRoster(catalogue.client().peers().layout(), settings.timeout());
+        }
+        return plain.open(home(AccessPolicy.Kind.HEAP, name, settings.timeout()).heaps(), wanted, settings, options);
     }
 
     public Description recognise(Spec spec) {
@@ -83,7 +148,7 @@ public record Opener(Supplier<Session> connection, Pacing pacing, List<Structure
         if (!(type instanceof HeapType)) {
             throw NoSuchNameException.of(noReplicated(type, name), null);
         }
-        type.destroy(this, name);
+        type.destroy(home(AccessPolicy.Kind.HEAP, name, TimeLimit.DEFAULT), name);
     }
 
     private static String noReplicated(StructureType type, String name) {

@@ -1,6 +1,7 @@
 package io.leasehold.structures.internal.type;
 
 import com.google.common.base.Preconditions;
+import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.Session;
 import io.leasehold.structures.ObjectType;
@@ -17,6 +18,7 @@ import io.leasehold.structures.internal.replicated.protocol.Structure;
 import io.leasehold.structures.internal.retry.Deadline;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -58,7 +60,7 @@ public record Replication(Session session, ClusterClient client) {
             requireNoVolatile(spec.name(), spec.kind());
             requireType(client.peers(), spec);
             List<Integer> candidates = settings.nodes().isEmpty() ? responding(client.peers(), replicas) : settings.nodes();
-            Answer.Listing created = create(new Operation.Create(spec, replicas, candidates, settings.partitions()),
+            Answer.Listing created = create(new Operation.Create(spec, replicas, candidates, Math.max(1, settings.partitions())),
                     !settings.nodes().isEmpty(), deadline);
             // This entry tells the followers that the last is committed, so they start their replicas without waiting for a heartbeat.
             find("", deadline);
@@ -96,13 +98,15 @@ public record Replication(Session session, ClusterClient client) {
 
     /// A replicated structure would hide an unreplicated one from all later clients. One on a node that is down cannot be found.
     private void requireNoVolatile(String name, Spec.Kind kind) {
-        try {
-            Session now = session.successor(Duration.ZERO);
-            Object _ = kind == Spec.Kind.MEMORY ? now.open(name) : now.openHeap(name);
-        } catch (LeaseException _) {
-            return;
+        for (Session names : new LinkedHashSet<>(List.of(session, session.cluster()))) {
+            try {
+                Preconditions.checkArgument(!Opener.has(names.successor(Duration.ZERO),
+                        kind == Spec.Kind.MEMORY ? AccessPolicy.Kind.NAMED : AccessPolicy.Kind.HEAP, name),
+                        "'%s' exists without replicas; destroy it first, or choose another name", name);
+            } catch (LeaseException _) {
+                // A replicated structure needs only a majority.
+            }
         }
-        throw new IllegalArgumentException("'" + name + "' exists without replicas; destroy it first, or choose another name");
     }
 
     /// Returns false if there is no such structure.

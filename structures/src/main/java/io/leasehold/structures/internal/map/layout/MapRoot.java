@@ -51,6 +51,8 @@ public record MapRoot(long address, int seed, SubtableShape shape, int rootDepth
     public static final long MAGIC = 0x4C48_4D41_5000_0003L;
     /// Format 4, to which a map is upgraded before its directory moves or it gets a value over 1 MiB.
     public static final long UPGRADED_MAGIC = MAGIC + 1;
+    /// Format 5 has no entries itself, but leads to partitions, which are maps of the formats above.
+    public static final long PARTITIONED_MAGIC = MAGIC + 2;
     /// A new root has room for no deeper directory: 8 KiB, which serve about a million entries.
     public static final int ROOT_DEPTH_MAX = 10;
     static final int KEY_CODEC_OFFSET = 64;
@@ -116,6 +118,18 @@ public record MapRoot(long address, int seed, SubtableShape shape, int rootDepth
         }
         return new MapRoot(address, header.get(LittleEndian.INT, SEED_OFFSET),
                 new SubtableShape(header.get(LittleEndian.INT, SHAPE_OFFSET)), rootDepth, maxDepth);
+    }
+
+    /// The first [#HEADER_BYTES] of a new root, without the magic.
+    public static MemorySegment newHeader(MapOptions options, String keyCodec, String valueCodec, int seed, int rootDepth) {
+        MemorySegment header = Arena.ofAuto().allocate(HEADER_BYTES, Long.BYTES);
+        header.set(LittleEndian.INT, SEED_OFFSET, seed);
+        header.set(LittleEndian.INT, SHAPE_OFFSET, options.groupsPerSubtable());
+        header.set(LittleEndian.INT, ROOT_DEPTH_OFFSET, rootDepth);
+        header.set(LittleEndian.INT, MAX_DEPTH_OFFSET, options.maxDepth() > rootDepth ? options.maxDepth() : 0);
+        putName(header, KEY_CODEC_OFFSET, keyCodec);
+        putName(header, VALUE_CODEC_OFFSET, valueCodec);
+        return header;
     }
 
     /// The names of the codecs of keys and values in the first bytes of a root.
@@ -200,13 +214,7 @@ public record MapRoot(long address, int seed, SubtableShape shape, int rootDepth
                 }
                 int depth = Math.min(rootDepth, FirstSubtables.depthFor(expectedSize, shape));
                 MemorySegment directory = FirstSubtables.write(memory, access, shape, depth);
-                MemorySegment header = Arena.ofAuto().allocate(HEADER_BYTES, Long.BYTES);
-                header.set(LittleEndian.INT, SEED_OFFSET, seed.orElseGet(memory.random()::nextInt));
-                header.set(LittleEndian.INT, SHAPE_OFFSET, shape.groups());
-                header.set(LittleEndian.INT, ROOT_DEPTH_OFFSET, rootDepth);
-                header.set(LittleEndian.INT, MAX_DEPTH_OFFSET, options.maxDepth() > rootDepth ? options.maxDepth() : 0);
-                putName(header, KEY_CODEC_OFFSET, keyCodec);
-                putName(header, VALUE_CODEC_OFFSET, valueCodec);
+                MemorySegment header = newHeader(options, keyCodec, valueCodec, seed.orElseGet(memory.random()::nextInt), rootDepth);
                 exclusive.write(memory.root(), header);
                 exclusive.writeWord(memory.root() + DEPTH_OFFSET, depth);
                 exclusive.write(memory.root() + ENTRIES_OFFSET, directory);

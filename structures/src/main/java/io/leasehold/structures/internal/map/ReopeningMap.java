@@ -1,0 +1,81 @@
+package io.leasehold.structures.internal.map;
+
+import io.leasehold.structures.MapOptions;
+import io.leasehold.structures.internal.handle.Replaceable;
+import io.leasehold.structures.internal.map.state.MapCodecs;
+import io.leasehold.structures.internal.retry.Pacing;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// Opens the name of a cluster's map again when the map is gone, for caches. The next one may have another layout. Thread-safe.
+final class ReopeningMap<K, V> implements MapStore<K, V> {
+    private final Replaceable<MapStore<K, V>> store;
+
+    ReopeningMap(Replaceable<MapStore<K, V>> store) {
+        this.store = store;
+    }
+
+    @Override
+    public MapCodecs<K, V> codecs() {
+        return store.current().codecs();
+    }
+
+    @Override
+    public MapOptions options() {
+        return store.current().options();
+    }
+
+    @Override
+    public Pacing pacing() {
+        return store.current().pacing();
+    }
+
+    @Override
+    public @Nullable V get(K key) {
+        return store.<@Nullable V>apply(map -> map.get(key));
+    }
+
+    @Override
+    public Change<V> run(String operation, K key, Change<V> change) {
+        return store.apply(map -> map.run(operation, key, change));
+    }
+
+    @Override
+    public Remapping<V> run(String operation, K key, Remapping<V> remapping) {
+        return store.apply(map -> map.run(operation, key, remapping));
+    }
+
+    @Override
+    public void run(Changes<K, V> changes) {
+        store.run(map -> map.run(changes));
+    }
+
+    @Override
+    public void runAll(String operation, List<K> keys, List<Remapping<V>> remappings) {
+        store.run(map -> map.runAll(operation, keys, remappings));
+    }
+
+    @Override
+    public long count() {
+        return store.apply(MapStore::count);
+    }
+
+    /// A scan stays on the map that its first step has reached.
+    @Override
+    public Supplier<List<MapScan.Found<K, V>>> scan() {
+        List<Supplier<List<MapScan.Found<K, V>>>> begun = new ArrayList<>(1);
+        return () -> !begun.isEmpty() ? begun.getFirst().get() : store.apply(map -> {
+            Supplier<List<MapScan.Found<K, V>>> groups = map.scan();
+            List<MapScan.Found<K, V>> first = groups.get();
+            begun.add(groups);
+            return first;
+        });
+    }
+
+    @Override
+    public void close() {
+        store.last().close();
+    }
+}

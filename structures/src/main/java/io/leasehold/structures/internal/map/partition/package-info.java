@@ -1,0 +1,2 @@
+/// Where the partitions of an unreplicated cluster's map are.
+package io.leasehold.structures.internal.map.partition;
