@@ -2,7 +2,7 @@ import org.jspecify.annotations.NullMarked;
 
 /// Distributed data structures on leased remote memory.
 @NullMarked
-@SuppressWarnings("module") // io.leasehold.replication is built later.
+@SuppressWarnings("module") // io.leasehold.replication and io.leasehold.tools are built later.
 module io.leasehold.structures {
     requires com.dynatrace.hash4j;
     requires com.github.benmanes.caffeine;
@@ -13,9 +13,10 @@ module io.leasehold.structures {
     requires transitive io.leasehold.lease;
 
     exports io.leasehold.structures;
+    exports io.leasehold.structures.internal.backup to io.leasehold.replication, io.leasehold.tools;
     exports io.leasehold.structures.internal.map to io.leasehold.replication;
     exports io.leasehold.structures.internal.replicated to io.leasehold.replication;
-    exports io.leasehold.structures.internal.replicated.protocol to io.leasehold.replication;
+    exports io.leasehold.structures.internal.replicated.protocol to io.leasehold.replication, io.leasehold.tools;
     exports io.leasehold.structures.internal.retry to io.leasehold.replication;
     exports io.leasehold.structures.internal.value to io.leasehold.replication;
 

@@ -64,10 +64,12 @@ record Guard(AccessPolicy policy, String applier, boolean authenticates) impleme
         }
     }
 
-    /// Checks what an operation needs beyond the right to write.
+    /// Checks what an operation needs beyond the right to write. A snapshot can give an object a state that none of its operations allows.
     void checkChange(String principal, Target target, Operation operation) {
         if (operation instanceof Operation.Drop || operation instanceof Operation.Destroy) {
             require(principal, "destroy", target, () -> policy.allowsDestroying(principal, target));
+        } else if (operation instanceof Operation.Load) {
+            require(principal, "restore", target, () -> policy.allowsDestroying(principal, target));
         }
     }
 

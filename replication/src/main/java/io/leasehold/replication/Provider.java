@@ -45,6 +45,7 @@ final class Provider implements CallProvider {
     private final Supplier<@Nullable Groups> groups;
     private final Supplier<Answer.Status> status;
     private final Health health;
+    private final Exports exports;
     /// Ratis may block, as to store a vote, and a connection's thread must not.
     private final ExecutorService raftThreads =
             Executors.newCachedThreadPool(Threads.daemon("leasehold-raft").factory());
@@ -59,6 +60,7 @@ final class Provider implements CallProvider {
         this.groups = groups;
         this.status = status;
         this.health = health;
+        exports = new Exports(guard, raftThreads);
     }
 
     @Override
@@ -111,6 +113,9 @@ final class Provider implements CallProvider {
         Proposer proposer = all == null ? null : all.proposer(request.group());
         if (all == null || proposer == null) {
             return all != null && all.catalogue().isDisbanded(request.group()) ? destroyed() : now(new Answer.NotLeader(-1));
+        }
+        if (request.body() instanceof Request.Page page) {
+            return exports.page(call.principal(), page, proposer.replica());
         }
         if (!proposer.isLeader()) {
             return CompletableFuture.completedFuture(proposer.redirect());
@@ -172,13 +177,16 @@ final class Provider implements CallProvider {
         if (request.body() instanceof Request.Names || request.body() instanceof Request.Demands) {
             return now(new Answer.Invalid("only the catalogue has names"));
         }
+        if (request.body() instanceof Request.Export export) {
+            return exports.begin(call.principal(), request.group(), export, proposer, catalogue);
+        }
         int slot = switch (request.body()) {
             case Request.Propose(Command command) -> command.slot();
             case Request.Authorise authorise -> authorise.slot();
             case Request.Await await -> await.slot();
             case Request.Query query -> query.slot();
-            case Request.Describe _, Request.Types _, Request.Checkup _, Request.Raft _, Request.Names _, Request.Demands _ ->
-                throw new IllegalStateException("served before");
+            case Request.Describe _, Request.Types _, Request.Checkup _, Request.Raft _, Request.Names _, Request.Demands _,
+                    Request.Export _, Request.Page _ -> throw new IllegalStateException("served before");
         };
         Place place = new Place(request.group(), slot);
         Held held = proposer.replica().find(slot);
@@ -189,7 +197,7 @@ final class Provider implements CallProvider {
         }
         guard.check(call.principal(), spec.target(), request.body() instanceof Request.Propose(Command one) && !one.operation().isQuery());
         if (request.body() instanceof Request.Query
-                || (request.body() instanceof Request.Propose(Command one) && one.operation() instanceof Operation.Invoke)) {
+                || (request.body() instanceof Request.Propose(Command one) && one.operation() instanceof Operation.OnObject)) {
             return onObject(call, request.body(), proposer, slot, spec);
         }
         if (request.body() instanceof Request.Propose(Command one)) {
@@ -222,6 +230,12 @@ final class Provider implements CallProvider {
             int bytes = call.request().length;
             Answer refusal = objects.refusal(spec, invoke.operation(), () -> quotas.refuses(call.principal(), invoke, bytes));
             return refusal != null ? now(refusal) : proposer.propose(command, spec, bytes);
+        }
+        if (body instanceof Request.Propose(Command command) && command.operation() instanceof Operation.Load load) {
+            guard.checkChange(call.principal(), spec.target(), load);
+            int bytes = load.bytes().length;
+            return !objects.hasRoomFor(bytes) || quotas.refuses(call.principal(), load, bytes) ? now(new Answer.Full())
+                    : proposer.propose(command, spec, call.request().length);
         }
         return proposer.query((Request.Query) body, spec);
     }

@@ -66,7 +66,7 @@ final class ReplicaQuotas {
             case Operation.Edits(List<Edit> edits) -> edits.stream().anyMatch(edit -> edit.action() == Edit.Action.WRITE);
             case Operation.Put _, Operation.Write _, Operation.FetchAdd _, Operation.CompareSwap _, Operation.Create _ -> true;
             // The caller asks only about those that may grow.
-            case Operation.Invoke _ -> true;
+            case Operation.OnObject _ -> true;
             default -> false;
         };
     }

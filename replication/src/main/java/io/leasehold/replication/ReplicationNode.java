@@ -22,11 +22,14 @@ import io.leasehold.replication.raft.Surroundings;
 import io.leasehold.replication.raft.Timeouts;
 import io.leasehold.replication.state.Entry;
 import io.leasehold.replication.state.Tables;
+import io.leasehold.structures.internal.backup.Salvage;
+import io.leasehold.structures.internal.backup.Spool;
 import io.leasehold.structures.internal.replicated.ClusterClient;
 import io.leasehold.structures.internal.replicated.Peers;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
 import io.leasehold.structures.internal.replicated.protocol.Layout;
 import io.leasehold.structures.internal.replicated.protocol.Request;
+import io.leasehold.structures.internal.replicated.protocol.Spec;
 import io.leasehold.structures.internal.retry.Pacing;
 import io.leasehold.structures.internal.retry.SystemSources;
 import io.leasehold.structures.internal.retry.TimeLimit;
@@ -47,6 +50,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -82,7 +86,7 @@ public final class ReplicationNode implements DurableNode {
     private volatile @Nullable Throwable failure;
 
     /// What [java.util.ServiceLoader] finds.
-    public static final class Starter implements Factory {
+    public static final class Starter implements Factory, Salvage {
         /// For the service loader.
         public Starter() {
         }
@@ -90,6 +94,11 @@ public final class ReplicationNode implements DurableNode {
         @Override
         public DurableNode start(NodeOptions options, NodeSettings settings, Path data, List<String> members) {
             return ReplicationNode.start(options, settings, data, members, InstantSource.system(), new SecureRandom());
+        }
+
+        @Override
+        public Findings read(List<Path> directories, Predicate<Spec> isWanted, Spool spool) throws IOException {
+            return new StoppedMembers(isWanted, spool, SystemSources.PACING).read(directories);
         }
     }
 

@@ -23,6 +23,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.UUID;
@@ -99,6 +100,18 @@ final class RecordedReplicationProtocolTest {
         Encoder out = new Encoder();
         message.accept(out);
         return HexFormat.of().formatHex(out.toBytes());
+    }
+
+    @Test
+    void theMessagesOfDumpsHaveTheRecordedBytes() {
+        Map.<Request.Body, String>of(new Request.Export(1, List.of(2)), "10" + "0000000000000001" + "0000000100000002",
+                new Request.Page(1, 2), "11" + "0000000000000001" + "0000000000000002",
+                new Request.Propose(Command.repeatable(3, new Operation.Load(1, BYTES))),
+                "01" + "00".repeat(32) + "00000003" + "30" + "0000000000000001" + "000000020102").forEach((body, hex) -> {
+                    byte[] bytes = new Request(6, 7, body).encode();
+                    assertThat(bytes).asHexString().isEqualTo("01000000000000000600000007" + hex);
+                    assertThat(Request.decode(bytes).encode()).isEqualTo(bytes);
+                });
     }
 
     @Test

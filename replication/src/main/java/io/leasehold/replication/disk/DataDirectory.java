@@ -80,6 +80,33 @@ public final class DataDirectory implements AutoCloseable {
         }
     }
 
+    /// Opens the directory of a stopped member only to read it, and keeps a node from starting there meanwhile. It writes nothing.
+    public static DataDirectory inspect(Path path) throws IOException {
+        Path root = path.toRealPath();
+        if (Files.notExists(root.resolve(IDENTITY)) || !Files.isDirectory(root)) {
+            throw new IOException(path + " is no data directory of a node: it has no file `identity`");
+        }
+        String inUse = "a node is using it; stop the node, or dump it by --node";
+        if (!HELD.add(root)) {
+            throw new IOException("cannot read " + path + ": " + inUse);
+        }
+        FileChannel lock = null;
+        try {
+            // A copy may lack the file, which a running node has.
+            lock = FileChannel.open(root.resolve(Files.exists(root.resolve("lock")) ? "lock" : IDENTITY));
+            if (lock.tryLock(0, Long.MAX_VALUE, true) == null) {
+                throw new IOException(inUse);
+            }
+            return new DataDirectory(root, lock, read(root));
+        } catch (IOException | RuntimeException e) {
+            if (lock != null) {
+                lock.close();
+            }
+            HELD.remove(root);
+            throw new IOException("cannot read " + path + ": " + (e instanceof FileSystemException ? e.toString() : e.getMessage()), e);
+        }
+    }
+
     private static Path create(Path directory) throws IOException {
         if (!Files.isDirectory(directory)) {
             create(parentOf(directory));

@@ -100,7 +100,7 @@ final class GroupCheck {
 
     /// Ratis installs a snapshot by moving the old directory aside and the new one in its place. It then deletes the log without having
     /// synced those names, so the newest snapshot may lie in any of the three.
-    private long chooseSnapshot() throws IOException {
+    static List<StoredSnapshot> snapshots(Path group) throws IOException {
         List<Path> places = new ArrayList<>(List.of(GroupFiles.snapshots(group)));
         places.addAll(DataDirectory.list(group).stream().filter(GroupCheck::isMovedAside).toList());
         places.addAll(DataDirectory.list(GroupFiles.received(group)));
@@ -109,7 +109,11 @@ final class GroupCheck {
             found.addAll(StoredSnapshot.list(place));
         }
         found.sort(StoredSnapshot.NEWEST_FIRST);
-        for (StoredSnapshot snapshot : found) {
+        return found;
+    }
+
+    private long chooseSnapshot() throws IOException {
+        for (StoredSnapshot snapshot : snapshots(group)) {
             StoredSnapshot inPlace = StoredSnapshot.of(group, snapshot.position());
             try {
                 MD5Hash digest = snapshot.verify();
@@ -153,7 +157,7 @@ final class GroupCheck {
         return log;
     }
 
-    private Damage missingSnapshot() {
+    Damage missingSnapshot() {
         return new Damage("the snapshot up to entry " + mark.snapshotIndex + " is missing from " + GroupFiles.snapshots(group));
     }
 

@@ -69,10 +69,7 @@ public final class GroupFiles {
     /// Checks all groups, finishes what a crash has interrupted, and gives those of format 1 their watermarks. It changes nothing unless
     /// all pass.
     static void recover(Path root, Identity identity) throws IOException {
-        Set<Integer> groups = new TreeSet<>(identity.groups());
-        DataDirectory.list(all(root)).stream().map(path -> path.getFileName().toString())
-                .filter(name -> name.matches("0{8}-0000-0001-0000-0000[0-7]\\p{XDigit}{7}"))
-                .forEach(name -> groups.add((int) UUID.fromString(name).getLeastSignificantBits()));
+        Set<Integer> groups = groups(root, identity);
         List<GroupCheck.Repair> repairs = new ArrayList<>();
         for (int group : groups) {
             repairs.addAll(check(root, group, identity));
@@ -91,7 +88,16 @@ public final class GroupFiles {
         DataDirectory.delete(root.resolve(TRASH));
     }
 
-    /// Does the same for one group, which Ratis has closed while the node runs.
+    /// The groups that a directory has, or should have.
+    public static Set<Integer> groups(Path root, Identity identity) throws IOException {
+        Set<Integer> groups = new TreeSet<>(identity.groups());
+        DataDirectory.list(all(root)).stream().map(path -> path.getFileName().toString())
+                .filter(name -> name.matches("0{8}-0000-0001-0000-0000[0-7]\\p{XDigit}{7}"))
+                .forEach(name -> groups.add((int) UUID.fromString(name).getLeastSignificantBits()));
+        return groups;
+    }
+
+    /// As [#recover(Path, Identity)] for one group, which Ratis has closed while the node runs.
     public static void recover(Path root, int group, Identity identity) throws IOException {
         carryOut(check(root, group, identity));
     }

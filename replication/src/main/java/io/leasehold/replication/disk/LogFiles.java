@@ -24,6 +24,8 @@ final class LogFiles {
     private final Mark mark;
     private final int members;
     private final List<GroupCheck.Repair> repairs = new ArrayList<>();
+    private final List<LogSegment.Name> used = new ArrayList<>();
+    private long lastTerm;
     /// The index of the first entry that is not there.
     private long next;
     private boolean hasMembers;
@@ -62,6 +64,7 @@ final class LogFiles {
 
     private void add(LogSegment.Name name) throws IOException {
         LogSegment segment = new LogSegment(name, next);
+        used.add(name);
         long first = next;
         int confirmedBytes = 0;
         for (LogSegment.Stored entry : segment.entries()) {
@@ -71,6 +74,7 @@ final class LogFiles {
             }
             hasMembers |= entry.checksum() == members;
             confirmedBytes = entry.index() <= mark.index ? entry.end() : confirmedBytes;
+            lastTerm = entry.term();
             next++;
         }
         boolean isWhole = next > name.last();
@@ -157,6 +161,16 @@ final class LogFiles {
 
     long lastIndex() {
         return next - 1;
+    }
+
+    /// 0 if it has no entry.
+    long lastTerm() {
+        return lastTerm;
+    }
+
+    /// The segments that have its entries, in order.
+    List<LogSegment.Name> segments() {
+        return used;
     }
 
     boolean hasMembers() {

@@ -15,6 +15,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.zip.CRC32C;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.thirdparty.com.google.protobuf.CodedInputStream;
 import org.apache.ratis.thirdparty.com.google.protobuf.CodedOutputStream;
 import org.jspecify.annotations.Nullable;
@@ -107,6 +108,11 @@ final class LogSegment {
 
     List<Stored> entries() {
         return entries;
+    }
+
+    LogEntryProto parse(Stored entry) throws IOException {
+        int body = bodyOf(entry.start);
+        return LogEntryProto.parser().parseFrom(bytes, body, entry.end - Integer.BYTES - body);
     }
 
     int end() {

@@ -11,6 +11,7 @@ import io.leasehold.structures.internal.replicated.protocol.Edit;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
 import io.leasehold.structures.internal.value.ArrayCodec;
 import java.io.DataInput;
+import java.io.DataInputStream;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.lang.foreign.MemorySegment;
@@ -22,6 +23,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
@@ -75,6 +77,18 @@ public final class Instance<S, O, R> {
     /// Another instance of the same type, with the state of a snapshot. It passes on whatever the type throws.
     public Instance<S, O, R> restore(DataInput in) throws IOException {
         return new Instance<>(type, type.restore(in), workers);
+    }
+
+    /// As [#restore(DataInput)] for the applier, which waits only while the type goes on reading.
+    public Instance<?, ?, ?> restore(List<byte[]> pieces) throws ExecutionException {
+        AtomicInteger next = new AtomicInteger();
+        return workers.supervise(() -> {
+            Chunks chunks = new Chunks(() -> next.get() < pieces.size() ? pieces.get(next.getAndIncrement()) : new byte[0]);
+            Instance<S, O, R> restored = restore(new DataInputStream(chunks));
+            long unread = chunks.skipRest();
+            Preconditions.checkState(unread == 0, "its type has left %s bytes of the snapshot unread", unread);
+            return restored;
+        }, next::get);
     }
 
     /// What the state took of the heap after the last entry, by the type's estimate.

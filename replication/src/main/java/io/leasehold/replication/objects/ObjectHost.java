@@ -94,7 +94,11 @@ public final class ObjectHost implements AutoCloseable {
         } catch (Exception | Error e) {
             return Instance.failed(e, false);
         }
-        return mayGrow && (heapBytes.get() + operation.length > heapBytesMax || exceedsQuota.getAsBoolean()) ? new Answer.Full() : null;
+        return mayGrow && (!hasRoomFor(operation.length) || exceedsQuota.getAsBoolean()) ? new Answer.Full() : null;
+    }
+
+    public boolean hasRoomFor(int bytes) {
+        return heapBytes.get() + bytes <= heapBytesMax;
     }
 
     private static <O> boolean mayGrow(ObjectType<?, O, ?> type, byte[] bytes) {

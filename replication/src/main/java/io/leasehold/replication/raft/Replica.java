@@ -1,5 +1,6 @@
 package io.leasehold.replication.raft;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.replication.disk.GroupFiles;
 import io.leasehold.replication.disk.Watermark;
 import io.leasehold.replication.state.Catalogue;
@@ -40,6 +41,8 @@ import org.jspecify.annotations.Nullable;
 
 /// This node's replica of one group, as Ratis drives it. Thread-safe.
 public final class Replica extends BaseStateMachine {
+    private static final Duration EXPORT_WAIT = Duration.ofSeconds(1);
+
     private final int group;
     private final Surroundings node;
     private final Path root;
@@ -53,6 +56,7 @@ public final class Replica extends BaseStateMachine {
     /// `null` until Ratis has opened the directory.
     private volatile @Nullable Storage storage;
     private volatile boolean isStopped;
+    private volatile @Nullable Export lastExport;
 
     private record Storage(Promises promises, Snapshots snapshots) {
     }
@@ -179,6 +183,11 @@ public final class Replica extends BaseStateMachine {
     }
 
     private void discard() {
+        Export export = lastExport;
+        if (export != null) {
+            // It would take all its structures for destroyed.
+            export.cancel("its replica closes, or loads a snapshot");
+        }
         Machine old = machine;
         machine = null;
         if (old != null) {
@@ -260,13 +269,44 @@ public final class Replica extends BaseStateMachine {
         if (snapshots().isDue() && lock.tryLock()) {
             try {
                 Machine now = machine;
-                if (now != null && !isStopped) {
+                if (now != null && !isStopped && !isExporting()) {
                     snapshots().start(now.capture(), getLastAppliedTermIndex(), purge);
                 }
             } finally {
                 lock.unlock();
             }
         }
+    }
+
+    /// Starts an export unless the replica is busy. Structures have one image at a time, and a snapshot that is due goes first.
+    public boolean begin(Export export) {
+        if (!Uninterruptibles.tryLockUninterruptibly(lock, EXPORT_WAIT)) {
+            return false;
+        }
+        try {
+            Export last = lastExport;
+            if (last != null && export.repeats(last)) {
+                return true;
+            }
+            Machine now = machine;
+            if (now == null || isStopped || isExporting() || snapshots().isWriting() || snapshots().isDue()) {
+                return false;
+            }
+            export.start(now);
+            lastExport = export;
+            return true;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    public @Nullable Export lastExport() {
+        return lastExport;
+    }
+
+    private boolean isExporting() {
+        Export last = lastExport;
+        return last != null && !last.isOver();
     }
 
     @Override

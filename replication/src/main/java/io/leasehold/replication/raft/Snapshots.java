@@ -205,10 +205,14 @@ final class Snapshots implements StateMachineStorage {
         logBytes.addAndGet((long) ENTRY_BYTES + bytes);
     }
 
-    boolean isDue() {
+    boolean isWriting() {
         Thread last = writer;
+        return last != null && last.isAlive();
+    }
+
+    boolean isDue() {
         SingleFileSnapshotInfo known = latest;
-        return (last == null || !last.isAlive())
+        return !isWriting()
                 && (isWanted || logBytes.get() >= Math.max(LOG_BYTES_MIN, known == null ? 0 : known.getFile().getFileSize()));
     }
 

@@ -1,9 +1,11 @@
 package io.leasehold.replication.state;
 
 import io.leasehold.replication.objects.ObjectHost;
+import io.leasehold.structures.internal.backup.ExportWriter;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
+import java.util.List;
 import java.util.function.Supplier;
 
 /// One structure in a group. Only the applier changes it, and other threads may use the public methods.
@@ -54,6 +56,11 @@ public abstract sealed class Held permits HeldTable, HeldObject {
     }
 
     abstract Image capture();
+
+    /// Captures what a dump holds of it, in the records of an [ExportWriter].
+    Image export(long timeMicros) {
+        return Image.of(List.of());
+    }
 
     abstract void load(Supplier<byte[]> records);
 

@@ -1,5 +1,6 @@
 package io.leasehold.replication.state;
 
+import io.leasehold.structures.internal.backup.ExportWriter;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
 import io.leasehold.structures.internal.replicated.protocol.Edit;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
@@ -126,6 +127,15 @@ final class HeldMap extends HeldTable {
         if (expiryMicros != 0) {
             expiries.add(new Expiry(expiryMicros, new Rows.Key(key)));
         }
+    }
+
+    @Override
+    Image export(long timeMicros) {
+        return rows.capture((captured, records) -> captured.forEach((key, row) -> {
+            if (!Row.isDue(row, timeMicros)) {
+                records.accept(ExportWriter.entry(key, Row.copyOfValue(row), Row.lifeNanos(row, timeMicros) / 1000));
+            }
+        }));
     }
 
     @Override

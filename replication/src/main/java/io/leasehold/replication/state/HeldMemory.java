@@ -1,17 +1,22 @@
 package io.leasehold.replication.state;
 
 import com.google.common.primitives.Longs;
+import io.leasehold.structures.internal.backup.ExportWriter;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
 import io.leasehold.structures.internal.replicated.protocol.Edit;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.replicated.protocol.Row;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 import java.util.function.LongUnaryOperator;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /// Memory, or the one word of a counter.
 final class HeldMemory extends HeldTable {
+    private static final int PIECE_BYTES = 1 << 20;
+
     HeldMemory(Entry.Attach origin, Tables tables) {
         super(origin, tables);
     }
@@ -54,9 +59,13 @@ final class HeldMemory extends HeldTable {
     }
 
     private byte[] read(long offset, int lengthBytes) {
+        return read(rows::get, offset, lengthBytes);
+    }
+
+    private static byte[] read(Function<byte[], byte @Nullable []> pages, long offset, int lengthBytes) {
         byte[] bytes = new byte[lengthBytes];
         for (Part part : parts(offset, lengthBytes)) {
-            byte[] row = rows.get(part.key());
+            byte[] row = pages.apply(part.key());
             if (row != null) {
                 System.arraycopy(row, part.within, bytes, part.done, part.lengthBytes);
             }
@@ -87,6 +96,15 @@ final class HeldMemory extends HeldTable {
         long word = Long.reverseBytes(Longs.fromByteArray(read(offset, Long.BYTES)));
         long next = function.applyAsLong(word);
         return next == word || write(offset, Longs.toByteArray(Long.reverseBytes(next)), now) ? new Answer.Value(word) : new Answer.Full();
+    }
+
+    @Override
+    Image export(long timeMicros) {
+        return rows.capture((captured, records) -> {
+            for (long offset = 0; offset < spec().capacity(); offset += PIECE_BYTES) {
+                records.accept(ExportWriter.piece(read(captured::get, offset, (int) Math.min(PIECE_BYTES, spec().capacity() - offset))));
+            }
+        });
     }
 
     @Override

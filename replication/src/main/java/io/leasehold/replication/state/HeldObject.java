@@ -4,6 +4,7 @@ import io.leasehold.replication.objects.Chunks;
 import io.leasehold.replication.objects.Instance;
 import io.leasehold.replication.objects.ObjectHost;
 import io.leasehold.structures.ObjectType;
+import io.leasehold.structures.internal.backup.ExportWriter;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
 import io.leasehold.structures.internal.replicated.protocol.Command;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
@@ -22,6 +23,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// An object of a user's type, or a sorted map.
@@ -31,6 +34,7 @@ import org.jspecify.annotations.Nullable;
 /// it keeps its own answers, and takes none of an entry's room.
 public final class HeldObject extends Held {
     private static final System.Logger LOG = System.getLogger(HeldObject.class.getName());
+    private static final String UNFINISHED = "its restore from a dump has not finished";
 
     private final Tables tables;
     private final ObjectHost host;
@@ -39,6 +43,9 @@ public final class HeldObject extends Held {
     private volatile @Nullable Instance<?, ?, ?> instance;
     private volatile @Nullable String suspension;
     private volatile long storedBytes;
+    /// The pieces of the snapshot that a restore has sent so far.
+    private final List<byte[]> loaded = Collections.synchronizedList(new ArrayList<>());
+    private long loadedBytes;
 
     HeldObject(Entry.Attach origin, Tables tables, ObjectHost host) {
         super(origin);
@@ -63,8 +70,9 @@ public final class HeldObject extends Held {
 
     private void use(@Nullable Instance<?, ?, ?> next) {
         instance = next;
-        long growth = (next == null ? 0 : next.sizeBytes()) - storedBytes;
-        storedBytes = next == null ? 0 : next.sizeBytes();
+        long bytes = next == null ? 0 : next.sizeBytes() + loadedBytes;
+        long growth = bytes - storedBytes;
+        storedBytes = bytes;
         tables.noteGrowth(growth);
         host.noteGrowth(growth);
     }
@@ -82,15 +90,72 @@ public final class HeldObject extends Held {
         kept.forgetOld(now.timeMicros);
         List<Answer> answers = new ArrayList<>(commands.size());
         while (answers.size() < commands.size()) {
+            Command first = commands.get(answers.size());
+            if (!loaded.isEmpty() || isLoad(first)) {
+                answers.add(runWhileLoading(first, now));
+                continue;
+            }
             // A second command of a lane may be a retry, which needs the answer to the first.
             Set<UUID> lanes = new HashSet<>();
             int end = answers.size();
-            while (end < commands.size() && lanes.add(commands.get(end).lane())) {
+            while (end < commands.size() && !isLoad(commands.get(end)) && lanes.add(commands.get(end).lane())) {
                 end++;
             }
             answers.addAll(invokeDistinct(commands.subList(answers.size(), end), now));
         }
         return answers;
+    }
+
+    private static boolean isLoad(Command command) {
+        return command.operation() instanceof Operation.Load;
+    }
+
+    private Answer runWhileLoading(Command command, Moment now) {
+        Instance<?, ?, ?> running = instance;
+        if (running != null) {
+            try {
+                Answer answer = kept.instead(command);
+                if (answer == null) {
+                    answer = command.operation() instanceof Operation.Load load ? take(load, running, now)
+                            : new Answer.Failed(false, UNFINISHED);
+                    kept.keep(command, answer, now.timeMicros);
+                }
+                return answer;
+            } catch (ExecutionException e) {
+                // It is no result, since a replica with another version of the type may have read the snapshot.
+                suspend("restoring it from a dump failed", e.getCause());
+            }
+        }
+        return new Answer.Suspended(true, Objects.requireNonNull(suspension));
+    }
+
+    private Answer take(Operation.Load load, Instance<?, ?, ?> running, Moment now) throws ExecutionException {
+        if (load.offset() != loadedBytes || (loaded.isEmpty() && !kept.isUnused())) {
+            return new Answer.Invalid("another client has used '" + spec().name() + "', so it takes no snapshot");
+        }
+        if (load.bytes().length > Math.max(0, now.roomBytes())) {
+            return new Answer.Full();
+        }
+        if (load.bytes().length > 0) {
+            addLoaded(load.bytes());
+            use(running);
+        } else {
+            Instance<?, ?, ?> restored = running.restore(List.copyOf(loaded));
+            running.abandon();
+            forgetLoaded();
+            use(restored);
+        }
+        return new Answer.Value(0);
+    }
+
+    private void addLoaded(byte[] piece) {
+        loaded.add(piece);
+        loadedBytes += piece.length;
+    }
+
+    private void forgetLoaded() {
+        loaded.clear();
+        loadedBytes = 0;
     }
 
     private List<Answer> invokeDistinct(List<Command> commands, Moment now) {
@@ -131,6 +196,9 @@ public final class HeldObject extends Held {
 
     /// Runs a query on the state as it is between two entries. The caller must know that this replica is up to date.
     public CompletableFuture<Answer> query(byte[] operation) {
+        if (!loaded.isEmpty()) {
+            return CompletableFuture.completedFuture(new Answer.Failed(false, UNFINISHED));
+        }
         Instance<?, ?, ?> running = instance;
         return running == null ? CompletableFuture.completedFuture(new Answer.Unsure()) : running.query(operation);
     }
@@ -150,14 +218,26 @@ public final class HeldObject extends Held {
         kept.forgetOld(now.timeMicros);
     }
 
+    /// The pieces of an unfinished restore come first, between two empty records.
     @Override
     Image capture() {
+        Image mark = Image.of(loaded.isEmpty() ? List.of() : List.of(new byte[0]));
+        return Image.concat(List.of(mark, Image.of(List.copyOf(loaded)), mark, kept.capture(), captureState(UnaryOperator.identity())));
+    }
+
+    /// Its last piece is empty, which tells an empty snapshot from an object that was never used.
+    @Override
+    Image export(long timeMicros) {
+        return loaded.isEmpty() ? captureState(ExportWriter::piece) : failing(UNFINISHED);
+    }
+
+    private Image captureState(UnaryOperator<byte[]> toRecord) {
         Instance<?, ?, ?> running = instance;
         if (running == null) {
-            return failing("it is suspended");
+            return failing("it is suspended, because " + suspension);
         }
         try {
-            return Image.concat(List.of(kept.capture(), imageOf(running.capture())));
+            return imageOf(running.capture(), toRecord);
         } catch (ExecutionException e) {
             return failing(String.valueOf(e.getMessage()));
         }
@@ -169,12 +249,12 @@ public final class HeldObject extends Held {
         };
     }
 
-    private Image imageOf(ObjectType.Snapshot snapshot) {
+    private Image imageOf(ObjectType.Snapshot snapshot, UnaryOperator<byte[]> toRecord) {
         return new Image() {
             @Override
             public void writeTo(Consumer<byte[]> records) {
                 try {
-                    Chunks.write(snapshot, records);
+                    Chunks.write(snapshot, chunk -> records.accept(toRecord.apply(chunk)));
                 } catch (IOException e) {
                     throw new UncheckedIOException(e);
                 }
@@ -194,7 +274,12 @@ public final class HeldObject extends Held {
 
     @Override
     void load(Supplier<byte[]> records) {
-        kept.load(records);
+        byte[] header = records.get();
+        if (header.length == 0) {
+            Stream.generate(records).takeWhile(piece -> piece.length > 0).forEach(this::addLoaded);
+            header = records.get();
+        }
+        kept.load(header, records);
         Chunks chunks = new Chunks(records);
         Instance<?, ?, ?> empty = instance;
         Throwable failure = null;
@@ -226,6 +311,7 @@ public final class HeldObject extends Held {
         if (running != null) {
             running.abandon();
         }
+        forgetLoaded();
         use(null);
         kept = new KeptAnswers();
     }

@@ -4,6 +4,7 @@ import com.google.common.collect.Range;
 import com.google.common.collect.RangeSet;
 import com.google.common.collect.TreeRangeSet;
 import com.google.common.primitives.Longs;
+import io.leasehold.structures.internal.backup.ExportWriter;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
 import io.leasehold.structures.internal.replicated.protocol.Decoder;
 import io.leasehold.structures.internal.replicated.protocol.Encoder;
@@ -160,6 +161,18 @@ final class HeldQueue extends HeldTable {
         byte[] header = new Encoder().i64(nextId)
                 .list(claims.values(), (out, claim) -> out.i64(claim.id).i64(claim.receipt).i64(claim.lapseMicros)).toBytes();
         return Image.concat(List.of(Image.of(List.of(header)), rows.capture()));
+    }
+
+    @Override
+    Image export(long timeMicros) {
+        RangeSet<Long> ids = unacknowledged();
+        return rows.capture((captured, records) -> {
+            for (Range<Long> range : ids.asRanges()) {
+                for (long id = range.lowerEndpoint(); id < range.upperEndpoint(); id++) {
+                    records.accept(ExportWriter.piece(Row.copyOfValue(Objects.requireNonNull(captured.get(Longs.toByteArray(id))))));
+                }
+            }
+        });
     }
 
     @Override

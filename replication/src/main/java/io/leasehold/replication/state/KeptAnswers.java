@@ -59,6 +59,11 @@ final class KeptAnswers {
         bytes += kept.bytes() - (replaced == null ? 0 : replaced.bytes());
     }
 
+    /// Whether it has never kept an answer.
+    boolean isUnused() {
+        return byLane.isEmpty() && forgottenMicros < 0;
+    }
+
     /// When the oldest answer is due to be forgotten.
     long dueMicros() {
         return byLane.isEmpty() ? Long.MAX_VALUE : byLane.firstEntry().getValue().timeMicros + AGE_MICROS_MAX + 1;
@@ -82,8 +87,8 @@ final class KeptAnswers {
         };
     }
 
-    void load(Supplier<byte[]> records) {
-        int count = Decoder.read(records.get(), in -> {
+    void load(byte[] header, Supplier<byte[]> records) {
+        int count = Decoder.read(header, in -> {
             forgottenMicros = in.i64();
             return in.i32();
         });

@@ -68,7 +68,7 @@ public final class Machine {
         Map<Integer, SequencedMap<Integer, Command>> invocations = new TreeMap<>();
         for (Entry.Item item : entry.items()) {
             answers.add(switch (item) {
-                case Entry.Run(Command command) when command.operation() instanceof Operation.Invoke -> {
+                case Entry.Run(Command command) when command.operation() instanceof Operation.OnObject -> {
                     invocations.computeIfAbsent(command.slot(), _ -> new LinkedHashMap<>()).put(answers.size(), command);
                     yield new Answer.Unsure();
                 }
@@ -100,7 +100,7 @@ public final class Machine {
         }
         Command command = Decoder.read(Bytes.concat(pieces.toArray(byte[][]::new)), Command::decode);
         pieces.clear();
-        return command.operation() instanceof Operation.Invoke ? contents.invoke(command.slot(), List.of(command), now).getFirst()
+        return command.operation() instanceof Operation.OnObject ? contents.invoke(command.slot(), List.of(command), now).getFirst()
                 : run(command, now);
     }
 
@@ -127,6 +127,11 @@ public final class Machine {
         return Image.concat(List.of(Image.of(List.of(header.toBytes())), kept.capture(), contents.capture()));
     }
 
+    /// Captures the structures in some slots for a dump, while no other image of the group exists. The caller must release it.
+    public Image export(List<Integer> slots) {
+        return new ExportImage((Structures) contents, slots, timeMicros);
+    }
+
     /// Reads the records of an image into a machine that is new.
     public void load(Supplier<byte[]> records) {
         pieces.addAll(Decoder.read(records.get(), in -> {
@@ -135,7 +140,7 @@ public final class Machine {
             authorityMillis = in.hasMore() ? in.i32() : Entry.Authorise.USUAL_MILLIS;
             return begun;
         }));
-        kept.load(records);
+        kept.load(records.get(), records);
         contents.load(records);
     }
 

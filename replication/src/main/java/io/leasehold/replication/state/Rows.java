@@ -40,8 +40,8 @@ final class Rows {
     private final List<byte[]> expected = new ArrayList<>();
     private int updates;
     private final AtomicLong storedBytes = new AtomicLong();
-    /// While a snapshot is being written: what each key that has changed since held before.
-    private volatile @Nullable Map<Key, byte[]> before;
+    /// The image that is being written.
+    private volatile @Nullable Captured before;
     private volatile boolean isDestroyed;
 
     /// Bytes that compare by content.
@@ -188,9 +188,9 @@ final class Rows {
     }
 
     private void keepForImage(byte[] key, byte @Nullable [] stored) {
-        Map<Key, byte[]> images = before;
-        if (images != null) {
-            images.putIfAbsent(new Key(key), Objects.requireNonNullElse(stored, ABSENT));
+        Captured image = before;
+        if (image != null) {
+            image.keep(key, Objects.requireNonNullElse(stored, ABSENT));
         }
     }
 
@@ -224,38 +224,81 @@ final class Rows {
         touchedBytes = 0;
     }
 
-    /// The rows as they are now. The scan leaves out each key that has changed by the time it has read it, and the end of the image adds
-    /// what those held. A key that changes after the scan has passed it thus appears twice, with the same row.
+    /// The rows as they are now, for a snapshot.
     Image capture() {
-        Map<Key, byte[]> images = new ConcurrentHashMap<>();
-        before = images;
-        return new Image() {
-            @Override
-            public void writeTo(Consumer<byte[]> records) {
-                ReplicaTable.Scan scan = new ReplicaTable.Scan();
-                for (List<MapScan.Found<byte[], byte[]>> group = next(scan); !group.isEmpty(); group = next(scan)) {
-                    group.stream().filter(found -> !images.containsKey(new Key(found.key().value())))
-                            .forEach(found -> records.accept(recordOf(found.key().value(), found.value().value())));
-                }
-                release();
-                images.forEach((key, row) -> {
-                    if (row.length > 0) {
-                        records.accept(recordOf(key.bytes, row));
-                    }
-                });
-                records.accept(ABSENT);
-            }
-
-            @Override
-            public void release() {
-                before = null;
-            }
-        };
+        return capture((captured, records) -> {
+            captured.forEach((key, row) -> records.accept(recordOf(key, row)));
+            records.accept(ABSENT);
+        });
     }
 
-    private List<MapScan.Found<byte[], byte[]>> next(ReplicaTable.Scan scan) {
+    /// The rows as they are now, in the records that `writer` makes of them.
+    Image capture(BiConsumer<Captured, Consumer<byte[]>> writer) {
+        Captured image = new Captured(writer);
+        before = image;
+        return image;
+    }
+
+    /// The rows of one moment. The applier keeps a row here before it changes the table, so a reader looks here after it has read that.
+    final class Captured implements Image {
+        private final BiConsumer<Captured, Consumer<byte[]>> writer;
+        /// What each key that has changed since held before.
+        private final Map<Key, byte[]> kept = new ConcurrentHashMap<>();
+        private final AtomicLong keptBytes = new AtomicLong();
+
+        private Captured(BiConsumer<Captured, Consumer<byte[]>> writer) {
+            this.writer = writer;
+        }
+
+        private void keep(byte[] key, byte[] row) {
+            if (kept.putIfAbsent(new Key(key), row) == null) {
+                keptBytes.addAndGet(bytesOf(key, row));
+            }
+        }
+
+        byte @Nullable [] get(byte[] key) {
+            byte[] now = read(() -> table.getAll(List.of(key))).getFirst();
+            byte[] old = kept.get(new Key(key));
+            return old == null ? now : old.length == 0 ? null : old;
+        }
+
+        /// The scan leaves out each key that has changed by the time it has read it, and the end adds what those held. A key that changes
+        /// after the scan has passed it thus appears twice, with the same row.
+        void forEach(BiConsumer<byte[], byte[]> action) {
+            ReplicaTable.Scan scan = new ReplicaTable.Scan();
+            Supplier<List<MapScan.Found<byte[], byte[]>>> next = () -> scan.next(table);
+            for (List<MapScan.Found<byte[], byte[]>> group = read(next); !group.isEmpty(); group = read(next)) {
+                group.stream().filter(found -> !kept.containsKey(new Key(found.key().value())))
+                        .forEach(found -> action.accept(found.key().value(), found.value().value()));
+            }
+            release();
+            kept.forEach((key, row) -> {
+                if (row.length > 0) {
+                    action.accept(key.bytes, row);
+                }
+            });
+        }
+
+        @Override
+        public void writeTo(Consumer<byte[]> records) {
+            writer.accept(this, records);
+            release();
+        }
+
+        @Override
+        public long keptBytes() {
+            return keptBytes.get();
+        }
+
+        @Override
+        public void release() {
+            before = null;
+        }
+    }
+
+    private <T> T read(Supplier<T> step) {
         try {
-            return tables.get(() -> scan.next(table));
+            return tables.get(step);
         } catch (NoSuchNameException | IllegalStateException e) {
             throw isDestroyed ? new CancellationException("the structure was dropped") : e;
         }

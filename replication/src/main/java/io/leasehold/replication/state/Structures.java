@@ -44,6 +44,10 @@ public final class Structures extends Contents {
         return bySlot.get(slot);
     }
 
+    boolean isDropped(int slot) {
+        return dropped.contains(slot);
+    }
+
     public Set<Integer> slots() {
         return Set.copyOf(bySlot.keySet());
     }

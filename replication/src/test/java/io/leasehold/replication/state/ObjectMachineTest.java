@@ -3,6 +3,7 @@ package io.leasehold.replication.state;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
+import com.google.common.primitives.Longs;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.replication.Ledger;
 import io.leasehold.replication.Ledger.Step;
@@ -153,6 +154,41 @@ final class ObjectMachineTest {
         timeMicros += TimeUnit.MINUTES.toMicros(11);
         assertThat(apply(List.of(mix))).containsExactly(new Answer.Forgotten());
         assertThat(query(Step.of(Verb.READ, 0))).isEqualTo(32L);
+    }
+
+    private Entry.Item piece(long offset, byte[] bytes) {
+        return new Entry.Run(new Command(new UUID(1, ++lanes), 1, 0, OBJECT, new Operation.Load(offset, bytes)));
+    }
+
+    @Test
+    void aRestoreOutlastsRetriesAndASnapshot_andNobodySeesItHalfway() {
+        Answer done = new Answer.Value(0);
+        Entry.Item first = piece(0, Longs.toByteArray(7));
+        assertThat(apply(List.of(first, item(Step.of(Verb.MIX, 0)), first))).containsExactly(done, LeaseException.Effect.NONE, done);
+        List<byte[]> records = snapshot(() -> { });
+        assertThat(records.subList(3, 6)).map(HexFormat.of()::formatHex).containsExactly("", "0000000000000007", "");
+        load(records, LEDGER);
+        assertThat(query(Step.of(Verb.READ, 0))).isEqualTo(LeaseException.Effect.NONE);
+        Entry.Item last = piece(128, new byte[0]);
+        assertThat(apply(List.of(first, piece(8, new byte[120]), last, item(Step.of(Verb.MIX, 0)), last)))
+                .containsExactly(done, done, done, 31 * 7L + 1, done);
+        assertThat(object().storedBytes()).isEqualTo(128);
+    }
+
+    @Test
+    void anObjectThatWasEverUsedTakesNoSnapshot() {
+        assertThat(apply(List.of(item(Step.of(Verb.MIX, 0)), piece(0, new byte[128])))).last().isInstanceOf(Answer.Invalid.class);
+        timeMicros += TimeUnit.MINUTES.toMicros(11);
+        Command late = new Command(new UUID(2, 1), 1, timeMicros, OBJECT, new Operation.Load(0, new byte[128]));
+        assertThat(apply(List.of(new Entry.Run(late)))).singleElement().isInstanceOf(Answer.Invalid.class);
+        assertThat(query(Step.of(Verb.READ, 0))).isEqualTo(1L);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {127, 129})
+    void aDumpThatTheTypeDoesNotReadExactlyIsNotTakenForTheState(int bytes) {
+        apply(List.of(piece(0, new byte[bytes]), piece(bytes, new byte[0])));
+        assertSuspendedAlone("restoring it from a dump failed");
     }
 
     @Test

@@ -47,10 +47,11 @@ final class ReplicationDecoders {
                         new Operation.Destroy(Spec.Kind.MAP, "map"), new Operation.Found(1, MEMBERS), new Operation.Join(1, 2, "db2:7471"),
                         new Operation.Edits(List.of(Edit.reading(text("key")))), new Operation.Write(8, new byte[3]),
                         new Operation.Put(List.of(text("one"))), new Operation.BrowseAll(1, 2), new Operation.Acknowledge(1, List.of(2L)),
-                        new Operation.Invoke(text("step")))
+                        new Operation.Invoke(text("step")), new Operation.Load(0, text("state")))
                 .map(operation -> new Request.Propose(Command.repeatable(1, operation)));
         return Stream.concat(proposals, Stream.of(new Request.Await(1, true), new Request.Names("a"), new Request.Raft(1, new byte[3]),
-                        new Request.Query(1, true, text("read")), new Request.Types()))
+                        new Request.Query(1, true, text("read")), new Request.Types(), new Request.Export(1, List.of(2)),
+                        new Request.Page(1, 2)))
                 .map(body -> new Request(7, 1, body).encode()).toList();
     }
 

@@ -37,6 +37,11 @@ public final class Checkups {
         return Maps.filterValues(asked, CompletableFuture::join).keySet().stream().map(Layout.Member::node).toList();
     }
 
+    /// Whether a node responds, and is of 0.2.0.
+    public static boolean areUnknownTo(Peers peers, int node, Duration timeout) {
+        return ask(peers, node, timeout).filter(Answer.Invalid.class::isInstance).isPresent();
+    }
+
     private static Optional<Answer> ask(Peers peers, int node, Duration timeout) {
         try {
             return Optional.of(peers.call(node, new Request(peers.cluster(), 0, new Request.Checkup()).encode(), timeout).answer());

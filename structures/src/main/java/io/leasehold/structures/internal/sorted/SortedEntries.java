@@ -17,6 +17,7 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -156,10 +157,15 @@ public final class SortedEntries {
 
     static SortedEntries read(DataInput in) throws IOException {
         SortedEntries state = new SortedEntries();
-        for (int length = in.readInt(); length != END; length = in.readInt()) {
-            state.set(readBytes(in, length), readBytes(in, in.readInt()));
-        }
+        read(in, state::set);
         return state;
+    }
+
+    /// Passes on each key and value of a snapshot.
+    public static void read(DataInput in, BiConsumer<byte[], byte[]> entries) throws IOException {
+        for (int length = in.readInt(); length != END; length = in.readInt()) {
+            entries.accept(readBytes(in, length), readBytes(in, in.readInt()));
+        }
     }
 
     private static byte[] readBytes(DataInput in, int length) throws IOException {

@@ -49,7 +49,7 @@ public record Replication(Session session, ClusterClient client) {
     }
 
     /// Finds the structure, and creates it if there is none and replicas were asked for.
-    Optional<Structure> open(Description wanted, HandleSettings settings) {
+    public Optional<Structure> open(Description wanted, HandleSettings settings) {
         int replicas = settings.replicas();
         if (replicas == 0) {
             return find(wanted.name());
@@ -89,7 +89,7 @@ public record Replication(Session session, ClusterClient client) {
     }
 
     /// A group may move to any member, and all of them must be able to read the catalogue.
-    private static void requireType(Peers peers, Spec spec) {
+    public static void requireType(Peers peers, Spec spec) {
         List<Integer> lacking = spec.kind().isObject() ? peers.lacking(spec.type()) : List.of();
         Preconditions.checkArgument(lacking.isEmpty(), "'%s' was not created: the nodes %s lack the type and codecs %s. Put its jar on the"
                 + " class path of each node, and name its class in META-INF/services/%s", spec.name(), lacking, spec.type(),

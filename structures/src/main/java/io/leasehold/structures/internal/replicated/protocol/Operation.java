@@ -149,8 +149,21 @@ public sealed interface Operation {
     record Renew(long receipt, long id) implements Operation {
     }
 
-    /// Applies an operation of an object's type: `Data` or `Failed`. The object keeps the answer, and not its group.
-    record Invoke(byte[] operation) implements Operation {
+    /// A change of an object. The object keeps the answer, and not its group.
+    sealed interface OnObject extends Operation {
+    }
+
+    /// Gives an object that has had no operation the next bytes of a snapshot: `Value`. No bytes end the snapshot, which then becomes the
+    /// object's state. Until then the object refuses all else.
+    record Load(long offset, byte[] bytes) implements OnObject {
+        /// Checks the length.
+        public Load {
+            Edit.checkLength("a piece of a snapshot", bytes.length, BATCH_BYTES);
+        }
+    }
+
+    /// Applies an operation of an object's type: `Data` or `Failed`.
+    record Invoke(byte[] operation) implements OnObject {
         /// Checks the length.
         public Invoke {
             Edit.checkLength("an operation", operation.length, ObjectType.BYTES_MAX);
@@ -186,6 +199,7 @@ public sealed interface Operation {
             case 29 -> new Renew(in.i64(), in.i64());
             case 30 -> new BrowseAll(in.i64(), in.i32());
             case 31 -> new Invoke(in.bytes());
+            case 48 -> new Load(in.i64(), in.bytes());
             default -> throw Decoder.unknown("operation", code);
         };
     }
@@ -228,6 +242,7 @@ public sealed interface Operation {
             case Remove remove -> out.u8(26).i64(remove.id);
             case Acknowledge acknowledge -> out.u8(27).i64(acknowledge.receipt).list(acknowledge.ids, Encoder::i64);
             case Release release -> out.u8(28).i64(release.receipt).i64(release.id);
+            case Load load -> out.u8(48).i64(load.offset).bytes(load.bytes);
             case Invoke invoke -> out.u8(31).bytes(invoke.operation);
             case Renew renew -> out.u8(29).i64(renew.receipt).i64(renew.id);
         }

@@ -1,6 +1,7 @@
 package io.leasehold.structures.internal.replicated.protocol;
 
 import io.leasehold.structures.ObjectType;
+import java.util.List;
 
 /// A call to a durable node: `version:u8 cluster:i64 group:i32 body`.
 ///
@@ -64,6 +65,18 @@ public record Request(long cluster, int group, Body body) {
     public record Checkup() implements Body {
     }
 
+    /// Has the leader capture structures as they are after one entry: `Value`, 1 if it has, and 0 if it is busy with another capture.
+    ///
+    /// @param id chosen by the caller, so that it may repeat the request
+    public record Export(long id, List<Integer> slots) implements Body {
+    }
+
+    /// Asks the node that has begun an export for its next bytes: `Data`, which is empty at the end, or `Value` if it has none yet.
+    ///
+    /// @param number counts from 0; each page is sent once
+    public record Page(long export, long number) implements Body {
+    }
+
     public static Request decode(byte[] bytes) {
         return Decoder.read(bytes, in -> {
             int version = in.u8();
@@ -87,6 +100,8 @@ public record Request(long cluster, int group, Body body) {
             case 8 -> new Types();
             case 9 -> new Checkup();
             case 11 -> new Demands();
+            case 16 -> new Export(in.i64(), in.list(Decoder::i32));
+            case 17 -> new Page(in.i64(), in.i64());
             default -> throw Decoder.unknown("request", code);
         };
     }
@@ -104,6 +119,8 @@ public record Request(long cluster, int group, Body body) {
             case Query query -> out.u8(7).i32(query.slot).bool(query.trustsClocks).bytes(query.operation);
             case Types _ -> out.u8(8);
             case Checkup _ -> out.u8(9);
+            case Export export -> out.u8(16).i64(export.id).list(export.slots, Encoder::i32);
+            case Page page -> out.u8(17).i64(page.export).i64(page.number);
         }
         return out.toBytes();
     }

@@ -1,0 +1,154 @@
+package io.leasehold.structures.internal.backup;
+
+import com.google.common.base.Preconditions;
+import com.google.common.collect.Maps;
+import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.lease.OutcomeUnknownException;
+import io.leasehold.structures.internal.inventory.StructureTypes;
+import io.leasehold.structures.internal.replicated.Checkups;
+import io.leasehold.structures.internal.replicated.ClusterClient;
+import io.leasehold.structures.internal.replicated.Peers;
+import io.leasehold.structures.internal.replicated.protocol.Answer;
+import io.leasehold.structures.internal.replicated.protocol.Operation;
+import io.leasehold.structures.internal.replicated.protocol.Place;
+import io.leasehold.structures.internal.replicated.protocol.Request;
+import io.leasehold.structures.internal.replicated.protocol.Spec;
+import io.leasehold.structures.internal.replicated.protocol.Structure;
+import io.leasehold.structures.internal.retry.Deadline;
+import io.leasehold.structures.internal.retry.TimeLimit;
+import io.leasehold.structures.internal.type.Description;
+import io.leasehold.structures.internal.type.HandleSettings;
+import io.leasehold.structures.internal.type.Replication;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/// Copies groups out of a running cluster, and the states of objects into it. Thread-safe.
+public final class BackupClient {
+    private static final int ATTEMPTS = 3;
+    /// For a snapshot or another export of the group to end.
+    private static final TimeLimit TURN = TimeLimit.fixed(Duration.ofMinutes(10));
+    private static final TimeLimit PAGE = TimeLimit.fixed(Duration.ofMinutes(1));
+    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(10);
+    private static final Duration PAUSE = Duration.ofMillis(200);
+
+    private final Replication catalogue;
+    private final ClusterClient client;
+
+    public BackupClient(Replication catalogue) {
+        this.catalogue = catalogue;
+        client = catalogue.client();
+    }
+
+    /// The replicated structures with these names.
+    public List<Structure> find(List<String> names) {
+        Map<String, Structure> readable = Maps.uniqueIndex(catalogue.list(), structure -> structure.spec().name());
+        // One that the policy hides must be refused later, and not pass for destroyed.
+        return names.stream().flatMap(name -> Optional.ofNullable(readable.get(name)).or(() -> catalogue.find(name)).stream()).toList();
+    }
+
+    /// Puts structures of a group into the spool as of one moment, or notes there why it cannot. It begins anew if the leader fails.
+    ///
+    /// @param progress is told often what the export is doing
+    /// @return false if the leader is of 0.2.0, which has no exports
+    public boolean export(int group, List<Integer> slots, Spool spool, InstantSource clock, Consumer<String> progress) throws IOException {
+        try {
+            for (int attempt = 1; ; attempt++) {
+                Request.Export export = new Request.Export(client.random().nextLong(), slots);
+                ClusterClient.Reply reply = begin(group, export, progress);
+                Answer answer = reply.response().answer();
+                if (answer instanceof Answer.Invalid) {
+                    return false;
+                }
+                try {
+                    spool.add(group, out -> {
+                        Instant moment = clock.instant();
+                        if (answer instanceof Answer.Missing) {
+                            slots.forEach(new ExportWriter(out)::endDestroyed);
+                        } else {
+                            fetch(reply.node(), group, export.id(), out.andThen(_ -> progress.accept("copying group " + group)));
+                        }
+                        return moment;
+                    });
+                    return true;
+                } catch (NodeUnavailableException | OutcomeUnknownException e) {
+                    if (attempt == ATTEMPTS) {
+                        throw e;
+                    }
+                }
+            }
+        } catch (NodeUnavailableException | OutcomeUnknownException e) {
+            slots.forEach(slot -> spool.noteFlaw(new Place(group, slot), String.valueOf(e.getMessage())));
+            return true;
+        }
+    }
+
+    private ClusterClient.Reply begin(int group, Request.Export export, Consumer<String> progress) {
+        Deadline turn = TURN.start(client.pacing(), "copying group " + group);
+        while (!turn.isOver()) {
+            ClusterClient.Reply reply = client.ask(group, export, client.begin(turn.what()));
+            if (!(reply.response().answer() instanceof Answer.Value(long hasBegun) && hasBegun == 0)) {
+                return reply;
+            }
+            progress.accept("waiting for a snapshot or another dump of group " + group);
+            client.pacing().pause(PAUSE.toNanos());
+        }
+        throw turn.unavailable("its leader stays busy with snapshots or other dumps", null);
+    }
+
+    private void fetch(int node, int group, long id, Consumer<byte[]> out) {
+        long number = 0;
+        for (byte[] page = page(node, group, id, number); page.length > 0; page = page(node, group, id, ++number)) {
+            out.accept(page);
+        }
+    }
+
+    private byte[] page(int node, int group, long id, long number) {
+        Deadline deadline = PAGE.start(client.pacing(), "copying group " + group);
+        byte[] request = new Request(client.peers().cluster(), group, new Request.Page(id, number)).encode();
+        while (!deadline.isOver()) {
+            Answer answer = client.peers().call(node, request, CALL_TIMEOUT).answer();
+            if (answer instanceof Answer.Data data) {
+                return data.bytes();
+            }
+            if (!(answer instanceof Answer.Value)) {
+                throw NodeUnavailableException.of("node " + node + " has given the copy of group " + group + " up"
+                        + (answer instanceof Answer.Missing(String why) ? ", because " + why : ""), null);
+            }
+        }
+        throw deadline.unavailable("node " + node + " sends nothing", null);
+    }
+
+    /// Checks that the members which respond can restore an object.
+    ///
+    /// @throws IllegalArgumentException if one lacks its type, or is of 0.2.0
+    public void requireRestorable(Spec object) {
+        // This learns the members.
+        Optional<Structure> _ = catalogue.find(object.name());
+        Peers peers = client.peers();
+        Replication.requireType(peers, object);
+        List<Integer> old = peers.holders(Place.CATALOGUE.group()).stream()
+                .filter(node -> Checkups.areUnknownTo(peers, node, CALL_TIMEOUT)).toList();
+        Preconditions.checkArgument(old.isEmpty(), "the nodes %s are of 0.2.0, and cannot restore the object '%s'; upgrade them first", old,
+                object.name());
+    }
+
+    /// Gives a new object the bytes of its snapshot from `offset` on; see [Operation.Load].
+    public void load(Structure object, long offset, byte[] bytes) {
+        client.run(object.places().getFirst(), new Operation.Load(offset, bytes), Answer.Value.class,
+                client.begin("restoring '" + object.spec().name() + "'"));
+    }
+
+    /// Creates an object without having its type.
+    public Structure create(Spec object, int replicas) {
+        Description wanted = Description.of(StructureTypes.OBJECT, object.name(), object.codecs().toArray(String[]::new));
+        Structure found = catalogue.open(wanted, HandleSettings.DEFAULT.withReplicas(replicas)).orElseThrow();
+        Preconditions.checkState(found.spec().equals(object), "another client has created '%s' meanwhile", object.name());
+        return found;
+    }
+}
