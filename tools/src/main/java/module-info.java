@@ -15,6 +15,8 @@ module io.leasehold.tools {
 
     exports io.leasehold.tools;
 
+    uses io.leasehold.structures.internal.backup.Salvage;
+
     provides io.leasehold.lease.NodeMonitor.Factory with io.leasehold.tools.monitor.MonitorServer.Starter;
 
     // Both fill and read fields by reflection.

@@ -12,6 +12,7 @@ import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -37,6 +38,10 @@ final class Client {
         try (Nodes.Connection connection = nodes.connect()) {
             return work.with(connection.client()).code;
         }
+    }
+
+    boolean namesNodes() {
+        return Stream.of("--node", "--conf").anyMatch(spec.commandLine().getParseResult()::hasMatchedOption);
     }
 
     boolean isJson() {

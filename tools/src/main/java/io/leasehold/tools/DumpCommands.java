@@ -2,20 +2,22 @@ package io.leasehold.tools;
 
 import com.google.common.base.Preconditions;
 import com.google.common.collect.ImmutableMap;
-import io.leasehold.structures.Leasehold;
-import io.leasehold.structures.StructureInfo;
+import io.leasehold.tools.dump.ClientSource;
+import io.leasehold.tools.dump.DirectorySource;
 import io.leasehold.tools.dump.Dumper;
 import io.leasehold.tools.dump.Restorer;
-import io.leasehold.tools.types.Item;
+import io.leasehold.tools.types.Contents;
 import io.leasehold.tools.types.Progress;
-import io.leasehold.tools.types.Types;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.stream.Stream;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -30,51 +32,49 @@ final class DumpCommands {
     }
 
     @Command(name = "dump", mixinStandardHelpOptions = true,
-            description = {"Writes structures to a file, with their times to live. It leaves out objects.",
-                "Clients may go on meanwhile, but the file is then no snapshot of one moment."})
+            description = {"Writes structures to a file, with their options and times to live.",
+                "Clients may go on meanwhile. Each replicated group is dumped as of one moment, and unreplicated structures are not.",
+                "It names what it cannot reach, dumps the rest, and then exits with 7."})
     static int dump(@Mixin Client io, @Parameters(index = "0", paramLabel = "FILE") Path file,
             @Parameters(index = "1..*", arity = "0..*", paramLabel = "NAME", description = "default: all; a 0.1.0 node cannot list them")
             @Nullable List<String> names,
-            @Option(names = "--force", description = "replaces the file if it exists") boolean replaces)
+            @Option(names = "--data", paramLabel = "DIR", description = "reads the directory of a stopped member instead of running nodes;"
+                    + " of several, the most recent copy of each group counts") @Nullable List<Path> directories,
+            @Option(names = "--force", description = "replaces the file if it exists, unless the new dump is incomplete") boolean replaces)
             throws IOException, InterruptedException {
         Preconditions.checkArgument(!file.toString().equals("-"), "give a file; for a pipe, write /dev/stdout");
         Preconditions.checkArgument(replaces || !Files.isRegularFile(file) || Files.size(file) == 0,
                 "%s exists; add --force to replace it", file);
-        boolean isOutput = Files.exists(file) && Files.exists(STANDARD_OUTPUT) && Files.isSameFile(file, STANDARD_OUTPUT);
-        return io.run(client -> {
-            List<Item.Structure> structures = names == null ? all(io, client)
-                    : names.stream().flatMap(name -> withParts(client, Client.require(client, name))).distinct().toList();
-            Progress progress = new Progress(io::note, System::nanoTime);
-            new Dumper(client, InstantSource.system(), progress).write(structures, file);
-            if (isOutput) {
-                // A summary in JSON would damage the dump.
-                io.note(progress.summary());
-                return ExitStatus.OK;
-            }
-            return finish(io, progress);
-        });
-    }
-
-    private static Stream<Item.Structure> withParts(Leasehold client, StructureInfo info) {
-        Preconditions.checkArgument(info.parts().isEmpty() || !client.session().isOfCluster(),
-                "a dump cannot hold the %s, whose parts lie on the single nodes of a cluster", info);
-        return Stream.concat(Stream.of(info), info.parts().stream().map(part -> Client.require(client, part)))
-                .map(one -> Types.of(one).orElseThrow(() -> new IllegalArgumentException("a dump cannot hold the " + one)));
-    }
-
-    private static List<Item.Structure> all(Client io, Leasehold client) {
-        List<StructureInfo> all;
-        try {
-            all = client.list();
-        } catch (UnsupportedOperationException e) {
-            throw new IllegalArgumentException(e.getMessage() + "; name the structures after the file", e);
+        Progress progress = new Progress(io::note, System::nanoTime);
+        List<String> wanted = Objects.requireNonNullElse(names, List.of());
+        if (directories == null) {
+            return io.run(client -> write(io, new ClientSource(new Contents.Job(client, InstantSource.system(), progress), wanted), file,
+                    progress, Map::of));
         }
-        all.stream().filter(info -> info.type().equals("other")).forEach(info -> io.note("leaves out '" + info.name()
-                + "', which is no structure; if it is part of a cluster's, give all nodes of the cluster"));
-        all.stream().filter(info -> Types.of(info).isEmpty() && !List.of("other", "lock").contains(info.type()))
-                .forEach(info -> io.note("leaves out the " + info + ", because a dump cannot hold it;"
-                        + " back up the nodes' data directories"));
-        return all.stream().flatMap(info -> Types.of(info).stream()).toList();
+        Preconditions.checkArgument(!io.namesNodes(), "give either --data, or --node or --conf");
+        Path folder = (Files.isRegularFile(file) ? file.toRealPath() : file.toAbsolutePath()).resolveSibling("").toRealPath();
+        for (Path directory : directories) {
+            Preconditions.checkArgument(!folder.startsWith(directory.toRealPath()), "%s lies in the data directory; put it outside", file);
+        }
+        DirectorySource source = new DirectorySource(directories.stream().distinct().toList(), wanted, progress);
+        return write(io, source, file, progress, () -> Map.of("asOf", source.asOf().toString())).code;
+    }
+
+    private static ExitStatus write(Client io, Dumper.Source source, Path file, Progress progress, Supplier<Map<String, String>> more)
+            throws IOException {
+        boolean isOutput = Files.exists(file) && Files.exists(STANDARD_OUTPUT) && Files.isSameFile(file, STANDARD_OUTPUT);
+        Path written = new Dumper(source, progress).write(file);
+        if (isOutput) {
+            // A summary in JSON would damage the dump.
+            io.note(progress.summary());
+        } else {
+            finish(io, progress, more.get());
+        }
+        if (progress.gaps().isEmpty()) {
+            return ExitStatus.OK;
+        }
+        io.note("the dump in " + written + " is incomplete");
+        return ExitStatus.INCOMPLETE;
     }
 
     @Command(name = "restore", mixinStandardHelpOptions = true,
@@ -90,14 +90,20 @@ final class DumpCommands {
         return io.run(client -> {
             Progress progress = new Progress(io::note, System::nanoTime);
             new Restorer(client, InstantSource.system(), progress, Optional.ofNullable(replicas), replaces).read(file);
-            return finish(io, progress);
+            finish(io, progress, Map.of());
+            return ExitStatus.OK;
         });
     }
 
-    private static ExitStatus finish(Client io, Progress progress) {
+    private static void finish(Client io, Progress progress, Map<String, String> more) {
         io.note(progress.summary());
-        io.printAfterChange(ImmutableMap.of("structures", progress.structures(), "items", progress.items(),
-                "expired", progress.expired()), 0);
-        return ExitStatus.OK;
+        Map<String, Object> fields = new LinkedHashMap<>(ImmutableMap.of("structures", progress.structures(), "items", progress.items(),
+                "expired", progress.expired()));
+        fields.putAll(more);
+        if (!progress.gaps().isEmpty()) {
+            fields.put("missing", progress.gaps().stream().map(gap -> ImmutableMap.of("name", gap.name(), "detail", gap.detail()))
+                    .toList());
+        }
+        io.printAfterChange(fields, 0);
     }
 }

@@ -16,7 +16,8 @@ enum ExitStatus {
     ABSENT(3, "there is no such structure, key or element"),
     DENIED(4, "authentication failed, or the policy refuses"),
     FULL(5, "a node, a quota or a queue has no room"),
-    UNKNOWN(6, "the command failed, but may have changed something");
+    UNKNOWN(6, "the command failed, but may have changed something"),
+    INCOMPLETE(7, "the dump was written, but lacks something");
 
     final int code;
     private final String meaning;

@@ -8,8 +8,10 @@ import io.leasehold.lease.Lease;
 import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NamedMemory;
 import io.leasehold.lease.NodeOptions;
+import io.leasehold.structures.Backups;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.Leasehold;
+import io.leasehold.structures.MapOptions;
 import io.leasehold.structures.QueueOptions;
 import io.leasehold.testsupport.Ports;
 import io.leasehold.tools.dump.DumpReader;
@@ -17,6 +19,7 @@ import io.leasehold.tools.dump.DumpWriter;
 import io.leasehold.tools.dump.Restorer;
 import io.leasehold.tools.types.Item;
 import io.leasehold.tools.types.Progress;
+import io.leasehold.tools.types.Types;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -31,6 +34,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Comparator;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -124,19 +128,45 @@ final class DumpCommandsTest {
     }
 
     @Test
-    void formatOneIsReadAndWritten() throws IOException {
+    void formatOneIsRead() throws IOException {
         Path file = Files.write(directory.resolve("recorded"), recorded());
         assertThat(shell.ok("restore", "--json", file)).isEqualTo("{\"structures\":4,\"items\":7,\"expired\":1}");
         assertThat(Map.copyOf(client.map("m", Codec.UTF_8, Codec.UTF_8).open())).isEqualTo(Map.of("a", "1", "b", "2"));
         assertThat(List.copyOf(client.queue("q", Codec.UTF_8).open())).containsExactly("x", "y");
         assertThat(client.counter("c").open().get()).isEqualTo(-7);
         assertThat(textAt(client, "p", 0, 8)).isEqualTo("12345678");
+    }
 
-        ByteArrayOutputStream written = new ByteArrayOutputStream();
-        DumpWriter writer = new DumpWriter(written);
-        DumpReader.read(new ByteArrayInputStream(recorded()), writer::write);
+    @Test
+    void formatTwoHasTheRecordedBytes() throws IOException {
+        List<Item> items = List.of(new Item.Structure(Types.named("object").orElseThrow(), "o", List.of("t", "a", "b"), 0, Duration.ZERO, 3,
+                1, Map.of("x", 5L)), new Item.Bytes(new byte[] {7}), new Item.Gap("", "g"));
+        byte[] bytes = Files.readAllBytes(written(items));
+        assertThat(HexFormat.of().formatHex(bytes, 0, bytes.length - 32)).isEqualTo("4c4844554d500002" + "0106" + "000000016f"
+                + "0000000174" + "0000000161" + "0000000162" + "00".repeat(16) + "0000000300000001" + "01" + "00000001780000000000000005"
+                + "030000000107" + "04000000000000000167" + "00");
+        assertThat(DumpReader.verify(new ByteArrayInputStream(bytes))).containsExactly(items.getFirst(), items.getLast());
+    }
+
+    private Path written(List<Item> items) throws IOException {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        DumpWriter writer = new DumpWriter(bytes);
+        items.forEach(writer::write);
         writer.finish();
-        assertThat(written.toByteArray()).isEqualTo(recorded());
+        return Files.write(directory.resolve("written"), bytes.toByteArray());
+    }
+
+    @Test
+    void storedOptionsComeBack_andOneOutOfRangeChangesNothing() throws IOException {
+        QueueOptions options = QueueOptions.bounded(5).withSlotsPerSegment(8).withVisibility(HOUR);
+        client.queue("q", Codec.INT).options(options).open().close();
+        client.map("m", Codec.INT, Codec.INT).options(MapOptions.defaults().withGroupsPerSubtable(4).withMaxDepth(19)).open().close();
+        shell.ok("dump", directory.resolve("options"));
+        shell.ok("restore", "--replace", directory.resolve("options"));
+        shell.fails(2, "maxDepth 21", "restore", "--replace", written(List.of(new Item.Structure(Types.named("map").orElseThrow(), "m",
+                List.of("int", "int"), 0, Duration.ZERO, 0, 1, Map.of("maxDepth", 21L)))));
+        assertThat(Backups.optionsOf(client.describe("m").orElseThrow())).isEqualTo(Map.of("groupsPerSubtable", 4L, "maxDepth", 19L));
+        assertThat(client.queue("q", Codec.INT).options(options).open().remainingCapacity()).isEqualTo(5);
     }
 
     @Test

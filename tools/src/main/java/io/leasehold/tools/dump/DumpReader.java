@@ -17,23 +17,30 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// Reads what a [DumpWriter] has written. Nothing nests. A name has up to 255 bytes, that of a codec 60, a key 64 KiB, and a value 64 MiB.
+/// The type and the codecs of an object or a sorted map have names of up to 200 bytes.
 public final class DumpReader {
     private static final int NAME_BYTES_MAX = 255;
     private static final int CODEC_BYTES_MAX = 60;
+    private static final int TYPE_BYTES_MAX = 200;
     private static final int KEY_BYTES_MAX = 64 << 10;
     private static final int VALUE_BYTES_MAX = 64 << 20;
     private static final int PARTITIONS_MAX = 64;
+    private static final int DETAIL_BYTES_MAX = 3 * Item.Gap.DETAIL_LENGTH_MAX;
     private static final int DIGEST_BYTES = 32;
 
     private final InputStream source;
     private final HashingInputStream digested;
     private final DataInputStream in;
     private final boolean keepsValues;
+    private int version;
     private Item.@Nullable Structure current;
     /// The elements or bytes of the current structure so far.
     private long filled;
@@ -52,15 +59,15 @@ public final class DumpReader {
         new DumpReader(source, true).readAll(items);
     }
 
-    /// Checks a whole dump as [#read] does, and returns its structures. A damaged length costs it no memory.
-    public static List<Item.Structure> verify(InputStream source) throws IOException {
-        List<Item.Structure> structures = new ArrayList<>();
+    /// Checks a whole dump as [#read] does, and returns its structures and gaps. A damaged length costs it no memory.
+    public static List<Item> verify(InputStream source) throws IOException {
+        List<Item> outline = new ArrayList<>();
         new DumpReader(source, false).readAll(item -> {
-            if (item instanceof Item.Structure structure) {
-                structures.add(structure);
+            if (item instanceof Item.Structure || item instanceof Item.Gap) {
+                outline.add(item);
             }
         });
-        return structures;
+        return outline;
     }
 
     private void readAll(Consumer<Item> items) throws IOException {
@@ -68,9 +75,9 @@ public final class DumpReader {
             throw new IOException("it is no dump of Leasehold; if it is compressed, unpack it first");
         }
         try {
-            int version = in.readUnsignedShort();
-            if (version != DumpWriter.VERSION) {
-                throw new IOException("it has format " + version + ", and this release reads format " + DumpWriter.VERSION);
+            version = in.readUnsignedShort();
+            if (version < 1 || version > DumpWriter.VERSION) {
+                throw new IOException("it has format " + version + ", and this release reads up to format " + DumpWriter.VERSION);
             }
             for (int type = in.readUnsignedByte(); type != DumpWriter.END; type = in.readUnsignedByte()) {
                 items.accept(item(type));
@@ -96,6 +103,10 @@ public final class DumpReader {
             current = structure();
             return current;
         }
+        if (type == DumpWriter.GAP && version > 1) {
+            current = null;
+            return new Item.Gap(text(0, NAME_BYTES_MAX), text(1, DETAIL_BYTES_MAX));
+        }
         check(owner != null && type == (owner.contents().codecs() == 2 ? DumpWriter.ENTRY : DumpWriter.PIECE),
                 "a record is out of place");
         if (type == DumpWriter.ENTRY) {
@@ -111,17 +122,27 @@ public final class DumpReader {
         int code = in.readUnsignedByte();
         check(code >= 1 && code <= Types.ALL.size(), "a structure is of no known kind");
         Contents kind = Types.ALL.get(code - 1);
-        String name = text(NAME_BYTES_MAX);
+        String name = text(1, NAME_BYTES_MAX);
         List<String> codecs = new ArrayList<>();
         while (codecs.size() < kind.codecs()) {
-            codecs.add(text(CODEC_BYTES_MAX));
+            codecs.add(text(1, kind.needsReplica() ? TYPE_BYTES_MAX : CODEC_BYTES_MAX));
         }
         Item.Structure read = new Item.Structure(kind, name, codecs, in.readLong(), Duration.ofNanos(in.readLong()), in.readInt(),
-                in.readInt());
+                in.readInt(), options());
         check(kind.allowsCapacity(read.capacity())
                 && !read.visibility().isNegative() && read.replicas() >= 0 && read.partitions() >= 1 && read.partitions() <= PARTITIONS_MAX,
                 "a setting of a structure is out of range");
         return read;
+    }
+
+    private Map<String, Long> options() throws IOException {
+        NavigableMap<String, Long> options = new TreeMap<>();
+        for (int left = version == 1 ? 0 : in.readUnsignedByte(); left > 0; left--) {
+            String name = text(1, NAME_BYTES_MAX);
+            check(options.ceilingKey(name) == null, "the options of a structure are out of order");
+            options.put(name, in.readLong());
+        }
+        return options;
     }
 
     private int length(int max) throws IOException {
@@ -130,10 +151,10 @@ public final class DumpReader {
         return length;
     }
 
-    private String text(int max) throws IOException {
+    private String text(int min, int max) throws IOException {
         byte[] bytes = new byte[length(max)];
         in.readFully(bytes);
-        check(bytes.length > 0 && Utf8.isWellFormed(bytes), "a name is no text");
+        check(bytes.length >= min && Utf8.isWellFormed(bytes), "a name is no text");
         return new String(bytes, UTF_8);
     }
 

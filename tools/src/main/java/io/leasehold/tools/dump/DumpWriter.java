@@ -11,24 +11,30 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
+import java.util.Map;
+import java.util.TreeMap;
 
-/// Writes the dump format 1. Numbers are big-endian, and `bytes` is an i32 with that many bytes.
+/// Writes the dump format 2. Numbers are big-endian, and `bytes` is an i32 with that many bytes.
 ///
 /// ```
-/// dump      = "LHDUMP" version:u16 (structure (entry | piece)*)* 0:u8 sha256:32     the digest is of all bytes before it
-/// structure = 1:u8 kind:u8 name:bytes codec:bytes* capacity:i64 visibilityNanos:i64 replicas:i32 partitions:i32
+/// dump      = "LHDUMP" version:u16 (structure (entry | piece)* | gap)* 0:u8 sha256:32     the digest is of all bytes before it
+/// structure = 1:u8 kind:u8 name:bytes codec:bytes* capacity:i64 visibilityNanos:i64 replicas:i32 partitions:i32 count:u8 option*
+/// option    = name:bytes value:i64                                                       in the order of their names
 /// entry     = 2:u8 key:bytes value:bytes expiryMillis:i64
 /// piece     = 3:u8 bytes
+/// gap       = 4:u8 name:bytes detail:bytes
 /// ```
 ///
-/// The kinds are map 1 and sorted map 5, with two codecs; queue 2, with one; counter 3 and memory 4, with none.
+/// The kinds are map 1 and sorted map 5, with two codecs; queue 2, with one; counter 3 and memory 4, with none; and object 6, with the
+/// names of its type and of two codecs. An entry may come twice. Format 1 has no objects, gaps, options or count of them.
 public final class DumpWriter {
     static final String MAGIC = "LHDUMP";
-    static final int VERSION = 1;
+    static final int VERSION = 2;
     static final int END = 0;
     static final int STRUCTURE = 1;
     static final int ENTRY = 2;
     static final int PIECE = 3;
+    static final int GAP = 4;
 
     private final OutputStream buffered;
     private final HashingOutputStream digested;
@@ -60,6 +66,11 @@ public final class DumpWriter {
                     out.writeByte(PIECE);
                     writeBytes(piece.bytes());
                 }
+                case Item.Gap gap -> {
+                    out.writeByte(GAP);
+                    writeBytes(gap.name().getBytes(UTF_8));
+                    writeBytes(gap.detail().getBytes(UTF_8));
+                }
             }
         } catch (IOException e) {
             throw new UncheckedIOException("the dump cannot be written: " + e.getMessage(), e);
@@ -77,6 +88,11 @@ public final class DumpWriter {
         out.writeLong(structure.visibility().toNanos());
         out.writeInt(structure.replicas());
         out.writeInt(structure.partitions());
+        out.writeByte(structure.options().size());
+        for (Map.Entry<String, Long> option : new TreeMap<>(structure.options()).entrySet()) {
+            writeBytes(option.getKey().getBytes(UTF_8));
+            out.writeLong(option.getValue());
+        }
     }
 
     private void writeBytes(byte[] bytes) throws IOException {

@@ -3,6 +3,7 @@ package io.leasehold.tools.dump;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.base.Preconditions;
+import com.google.common.collect.FluentIterable;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.Members;
@@ -77,14 +78,15 @@ public final class Restorer {
     /// Both passes use one descriptor, so a newer dump that takes the name meanwhile does no harm.
     private void read(Path file, Path shown) throws IOException {
         try (FileChannel channel = FileChannel.open(file)) {
-            List<Item.Structure> structures;
+            List<Item> outline;
             try {
-                structures = DumpReader.verify(Channels.newInputStream(channel));
+                outline = DumpReader.verify(Channels.newInputStream(channel));
             } catch (IOException e) {
                 throw new IOException(shown + " was not restored, and nothing has changed: " + e.getMessage(), e);
             }
+            List<Item.Structure> structures = FluentIterable.from(outline).filter(Item.Structure.class).toList();
             findArenas(structures);
-            check(structures);
+            check(structures, FluentIterable.from(outline).filter(Item.Gap.class).transform(Item.Gap::name).toSet());
             try {
                 DumpReader.read(Channels.newInputStream(channel.position(0)), this::take);
                 finishTarget();
@@ -110,7 +112,7 @@ public final class Restorer {
         return ofArenas.contains(structure) ? 0 : replicas.orElse(structure.replicas());
     }
 
-    private void check(List<Item.Structure> structures) {
+    private void check(List<Item.Structure> structures, Set<String> incomplete) {
         // A look-up waits for a cluster that is still forming, which the list of members does not.
         structures.stream().findFirst().ifPresent(this::rivalOf);
         long durable = !client.session().isDurable() ? 0
@@ -123,6 +125,11 @@ public final class Restorer {
                     structure);
             Preconditions.checkArgument(wanted == 0 || structure.name().getBytes(UTF_8).length <= REPLICATED_NAME_BYTES_MAX,
                     "the name of the %s is too long for replicas", structure);
+            structure.contents().checkRestorable(client, structure);
+            if (incomplete.contains(structure.name()) && rivalOf(structure).isPresent()) {
+                throw new IllegalStateException("'" + structure.name() + "' exists, and nothing has changed; the dump has only part of it,"
+                        + " so destroy it yourself if that is to take its place");
+            }
             if (!replaces && rivalOf(structure).isPresent()) {
                 throw new IllegalStateException("'" + structure.name() + "' exists, and nothing has changed; add --replace to destroy it");
             }
@@ -153,6 +160,9 @@ public final class Restorer {
 
     private void take(Item item) {
         progress.count(item);
+        if (item instanceof Item.Gap) {
+            return;
+        }
         if (item instanceof Item.Structure structure) {
             finishTarget();
             current = structure;

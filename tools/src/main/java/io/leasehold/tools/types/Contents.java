@@ -42,9 +42,16 @@ public interface Contents {
         return true;
     }
 
+    /// Runs before a restore changes anything.
+    ///
+    /// @throws IllegalArgumentException if the nodes cannot take the structure, or an option is out of range
+    default void checkRestorable(Leasehold client, Item.Structure structure) {
+    }
+
     /// The fields by which `info` says how much it holds.
     Map<String, Long> size(Leasehold client, Item.Structure structure);
 
+    /// Reads it as any client does, so not as of one moment.
     void dump(Job job, Item.Structure structure, Consumer<Item> out);
 
     Target restore(Job job, Item.Structure structure, int replicas);

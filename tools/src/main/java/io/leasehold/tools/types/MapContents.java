@@ -1,16 +1,20 @@
 package io.leasehold.tools.types;
 
+import com.google.common.math.IntMath;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.MapBatch;
 import io.leasehold.structures.MapBuilder;
 import io.leasehold.structures.MapOptions;
 import io.leasehold.structures.RemoteHashMap;
+import java.math.RoundingMode;
 import java.time.Duration;
 import java.util.Map;
 import java.util.function.Consumer;
 
 /// The entries of a hash map, with their times to live.
 final class MapContents implements Contents {
+    private static final int DEPTH_MAX = 20;
+
     @Override
     public String type() {
         return "map";
@@ -37,11 +41,32 @@ final class MapContents implements Contents {
     }
 
     @Override
+    public void checkRestorable(Leasehold client, Item.Structure structure) {
+        MapOptions _ = options(structure);
+    }
+
+    private static MapOptions options(Item.Structure structure) {
+        MapOptions usual = MapOptions.defaults().withLocationCacheEntries(0);
+        return usual.withGroupsPerSubtable(structure.option("groupsPerSubtable", usual.groupsPerSubtable()))
+                .withMaxDepth(structure.option("maxDepth", usual.maxDepth()));
+    }
+
+    @Override
     public Target restore(Job job, Item.Structure structure, int replicas) {
-        MapBuilder<byte[], byte[]> builder = builder(job.client(), structure)
-                .options(MapOptions.defaults().withLocationCacheEntries(0)).timeout(LOAD_TIMEOUT);
-        RemoteHashMap<byte[], byte[]> map =
-                (replicas == 0 ? builder : builder.replicas(replicas).partitions(structure.partitions())).open();
+        MapBuilder<byte[], byte[]> builder = builder(job.client(), structure);
+        MapOptions options = options(structure);
+        if (replicas > 0) {
+            builder.replicas(replicas).partitions(structure.partitions());
+        } else if (structure.replicas() == 0 && structure.partitions() > 1) {
+            if (job.client().session().isOfCluster()) {
+                builder.partitions(structure.partitions());
+            } else {
+                // The limit was that of each partition.
+                int depth = options.maxDepth() + IntMath.log2(structure.partitions(), RoundingMode.CEILING);
+                options = options.withMaxDepth(Math.min(depth, DEPTH_MAX));
+            }
+        }
+        RemoteHashMap<byte[], byte[]> map = builder.options(options).timeout(LOAD_TIMEOUT).open();
         return new Target(items -> {
             MapBatch<byte[], byte[]> sets = map.batch();
             for (Item item : items) {

@@ -1,5 +1,7 @@
 package io.leasehold.tools.types;
 
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -11,6 +13,7 @@ public final class Progress {
 
     private final Consumer<String> report;
     private final LongSupplier clock;
+    private final List<Item.Gap> gaps = new ArrayList<>();
     private long reportedNanos;
     private String current = "";
     private long structures;
@@ -25,14 +28,22 @@ public final class Progress {
 
     public void count(Item item) {
         if (item instanceof Item.Structure structure) {
-            current = structure.toString();
+            current = "in " + structure;
             structures++;
+        } else if (item instanceof Item.Gap gap) {
+            gaps.add(gap);
+            warn("the dump lacks " + gap.detail());
         } else {
             items++;
         }
+        tick(current);
+    }
+
+    /// Reports what is going on, if that is due.
+    public void tick(String activity) {
         if (clock.getAsLong() - reportedNanos >= INTERVAL_NANOS) {
             reportedNanos = clock.getAsLong();
-            report.accept(summary() + " so far, now in " + current);
+            report.accept(summary() + " so far, now " + activity);
         }
     }
 
@@ -40,7 +51,7 @@ public final class Progress {
         expired++;
     }
 
-    void warn(String text) {
+    public void warn(String text) {
         report.accept(text);
     }
 
@@ -56,6 +67,10 @@ public final class Progress {
     /// The entries that were not restored, because their time had passed.
     public long expired() {
         return expired;
+    }
+
+    public List<Item.Gap> gaps() {
+        return List.copyOf(gaps);
     }
 
     public String summary() {

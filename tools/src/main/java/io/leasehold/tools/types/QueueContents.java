@@ -4,6 +4,7 @@ import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.QueueBuilder;
 import io.leasehold.structures.QueueOptions;
 import io.leasehold.structures.RemoteQueue;
+import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
@@ -33,10 +34,21 @@ final class QueueContents implements Contents {
     }
 
     @Override
+    public void checkRestorable(Leasehold client, Item.Structure structure) {
+        QueueOptions _ = options(structure);
+    }
+
+    /// A queue stores a visibility timeout even if it does not use it, and refuses an opener that names another.
+    private static QueueOptions options(Item.Structure structure) {
+        QueueOptions usual = QueueOptions.bounded((int) structure.capacity()).withTimeout(LOAD_TIMEOUT);
+        QueueOptions stored = usual.withSlotsPerSegment(structure.option("slotsPerSegment", usual.slotsPerSegment()))
+                .withVisibility(Duration.ofNanos(structure.options().getOrDefault("visibilityNanos", usual.visibility().toNanos())));
+        return structure.visibility().isZero() ? stored : stored.acknowledged(structure.visibility());
+    }
+
+    @Override
     public Target restore(Job job, Item.Structure structure, int replicas) {
-        QueueOptions options = QueueOptions.bounded((int) structure.capacity()).withTimeout(LOAD_TIMEOUT);
-        QueueBuilder<byte[]> builder = job.client().queue(structure.name(), structure.codec(0))
-                .options(structure.visibility().isZero() ? options : options.acknowledged(structure.visibility()));
+        QueueBuilder<byte[]> builder = job.client().queue(structure.name(), structure.codec(0)).options(options(structure));
         RemoteQueue<byte[]> queue = (replicas == 0 ? builder : builder.replicas(replicas)).open();
         AtomicLong room = new AtomicLong(structure.capacity());
         return Target.ofBytes(elements -> {

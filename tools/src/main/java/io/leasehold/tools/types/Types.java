@@ -1,6 +1,11 @@
 package io.leasehold.tools.types;
 
+import io.leasehold.structures.Backups;
 import io.leasehold.structures.StructureInfo;
+import io.leasehold.structures.internal.replicated.protocol.Spec;
+import io.leasehold.structures.internal.replicated.protocol.Structure;
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
 
@@ -9,7 +14,7 @@ public final class Types {
     public static final Contents MEMORY = new MemoryContents();
     /// By their codes in a dump, from 1.
     public static final List<Contents> ALL =
-            List.of(new MapContents(), new QueueContents(), new CounterContents(), MEMORY, new SortedMapContents());
+            List.of(new MapContents(), new QueueContents(), new CounterContents(), MEMORY, new SortedMapContents(), new ObjectContents());
 
     private Types() {
     }
@@ -21,6 +26,17 @@ public final class Types {
     /// The structure as a dump holds it, if one can. An arena counts as its named memory.
     public static Optional<Item.Structure> of(StructureInfo info) {
         return named(info.type()).or(() -> named(info.kind().toString())).map(contents -> new Item.Structure(contents, info.name(),
-                info.codecs(), info.capacity(), info.visibility(), info.replicas(), info.partitions()));
+                info.codecs(), info.capacity(), info.visibility(), info.replicas(), info.partitions(), Backups.optionsOf(info)));
+    }
+
+    /// As [#of(StructureInfo)], for a name in a catalogue.
+    public static Optional<Item.Structure> of(Structure structure) {
+        Spec spec = structure.spec();
+        return of(spec.kind()).map(contents -> new Item.Structure(contents, spec.name(), spec.codecs(), spec.capacity(),
+                Duration.of(spec.visibilityMicros(), ChronoUnit.MICROS), structure.replicas(), structure.places().size()));
+    }
+
+    public static Optional<Contents> of(Spec.Kind kind) {
+        return named(kind.noun().replace(' ', '-'));
     }
 }

@@ -18,20 +18,25 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// What `leasehold restore` reads of a dump.
 final class DumpDecoders {
     private static final int DIGEST_BYTES = 32;
+    private static final int VERSION_AT = 7;
 
     private DumpDecoders() {
     }
 
     static List<Decoder> all() {
         return List.of(new Decoder("dump", DumpDecoders::dump, Stream.of(
-                written(List.of(new Item.Structure(type("map"), "map", List.of("utf8", "long"), 0, Duration.ZERO, 3, 2),
-                        new Item.Entry(text("key"), new byte[8], 1000))),
+                written(List.of(new Item.Structure(type("map"), "map", List.of("utf8", "long"), 0, Duration.ZERO, 3, 2,
+                            Map.of("groupsPerSubtable", 4L, "maxDepth", 9L)),
+                        new Item.Entry(text("key"), new byte[8], 1000), new Item.Gap("map", "partition 1"))),
+                written(List.of(new Item.Structure(type("object"), "object", List.of("type", "utf8", "long"), 0, Duration.ZERO, 1, 1),
+                        new Item.Bytes(text("state")), new Item.Bytes(text("")))),
                 written(List.of(new Item.Structure(type("queue"), "queue", List.of("utf8"), 9, Duration.ofSeconds(1), 0, 1),
                         new Item.Bytes(text("one")), new Item.Bytes(text("")))),
                 written(List.of(new Item.Structure(type("counter"), "counter", List.of(), 8, Duration.ZERO, 0, 1),
@@ -55,7 +60,7 @@ final class DumpDecoders {
     /// Whoever writes a bad dump can also compute its digest, so the right one is appended.
     private static void dump(byte[] body) {
         byte[] dump = Bytes.concat(body, Hashing.sha256().hashBytes(body).asBytes());
-        List<Item.Structure> verified = verified(dump);
+        List<Item> verified = verified(dump);
         List<Item> items = new ArrayList<>();
         try {
             DumpReader.read(new ByteArrayInputStream(dump), items::add);
@@ -63,13 +68,14 @@ final class DumpDecoders {
             promise(verified == null, "a dump that passes the check can be read, and this cannot: " + e);
             return;
         }
-        promise(items.stream().filter(Item.Structure.class::isInstance).toList().equals(verified), "the check finds the same structures");
-        promise(Arrays.equals(written(items), dump), "a dump has one form");
+        promise(items.stream().filter(item -> item instanceof Item.Structure || item instanceof Item.Gap).toList().equals(verified),
+                "the check finds the same structures and gaps");
+        promise(dump[VERSION_AT] == 1 || Arrays.equals(written(items), dump), "a dump of the current format has one form");
         dump[Math.floorMod(Arrays.hashCode(body), dump.length)] ^= 1;
         promise(verified(dump) == null, "a dump with a wrong bit is refused");
     }
 
-    private static @Nullable List<Item.Structure> verified(byte[] dump) {
+    private static @Nullable List<Item> verified(byte[] dump) {
         try {
             return DumpReader.verify(new ByteArrayInputStream(dump));
         } catch (IOException e) {

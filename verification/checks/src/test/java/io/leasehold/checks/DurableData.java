@@ -121,7 +121,7 @@ final class DurableData {
         }
     }
 
-    /// Checks all that a dump holds, which is all but the object.
+    /// Checks all that a dump of 0.2.0 holds, which is all but the object.
     void assertStructuresHold(int rounds) {
         assertThat(rounds()).isEqualTo(rounds);
         assertMapsHold(rounds);

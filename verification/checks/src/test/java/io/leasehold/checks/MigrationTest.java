@@ -33,6 +33,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("long")
 final class MigrationTest {
     private static final NodeOptions OPTIONS = NodeOptions.ofMemory(128 << 20);
+    /// What a dump has of the options of a map and three queues, which replicated ones do not store.
+    private static final int OPTION_BYTES = 49 + 3 * 54;
 
     private final List<DurableNode> cluster = new ArrayList<>();
 
@@ -81,7 +83,28 @@ final class MigrationTest {
             // The dump has changed nothing at its source.
             released.run(Client.Step.READ_AND_CHANGE);
             assertThat(leasehold(0, "dump", "--node", members, directory.resolve("again"))).contains("5 structures with 188 items");
-            assertThat(Files.size(directory.resolve("again"))).isEqualTo(Files.size(file));
+            assertThat(Files.size(directory.resolve("again"))).isEqualTo(Files.size(file) - OPTION_BYTES);
+        }
+    }
+
+    @Test
+    void aRunningMemberOf020IsScannedWithANote_andIsSentNoObject() throws Exception {
+        Path file = directory.resolve("dump");
+        String members = startCluster();
+        try (Nodes nodes = Nodes.startDurable(List.of(Nodes.Version.V0_2_0), directory.resolve("old"));
+                DurableClient source = new DurableClient(Link.TCP, nodes.addresses());
+                Leasehold target = Leasehold.connect(members)) {
+            source.run(DurableClient.Step.WRITE_ROUND);
+            Object old = nodes.addresses().getFirst();
+            assertThat(leasehold(7, "dump", "--node", old, file)).contains("not of one moment", "lacks the object 'journal'");
+            leasehold(0, "restore", "--node", members, file);
+            new DurableData(target, 1).assertStructuresHold(1);
+            assertThat(target.describe("journal")).isEmpty();
+
+            target.object("journal", new Journal()).replicas(1).open().apply("line");
+            leasehold(0, "dump", "--force", "--node", members, file);
+            assertThat(leasehold(2, "restore", "--replace", "--node", old, file)).contains("upgrade them first");
+            source.run(DurableClient.Step.READ);
         }
     }
 

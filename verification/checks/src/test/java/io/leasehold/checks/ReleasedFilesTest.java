@@ -7,6 +7,8 @@ import io.leasehold.lease.NodeOptions;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.StructureInfo;
 import io.leasehold.testkit.Await;
+import io.leasehold.tools.dump.DirectorySource;
+import io.leasehold.tools.dump.Dumper;
 import io.leasehold.tools.dump.Restorer;
 import io.leasehold.tools.types.Progress;
 import java.io.IOException;
@@ -18,6 +20,7 @@ import java.util.Optional;
 import java.util.zip.GZIPInputStream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -57,6 +60,21 @@ final class ReleasedFilesTest {
             new Restorer(client, InstantSource.system(), new Progress(_ -> { }, () -> 0), Optional.empty(), false).read(file);
             assertHolds(client, ROUNDS);
             DurableClient.assertArenaHolds(client);
+        }
+    }
+
+    @Tag("long")
+    @Test
+    void theDataDirectoryIsDumpedWhole_withoutBeingMigrated() throws Exception {
+        Path stopped = directory.resolve("stopped");
+        unpack(Recorder.directoryOf(Release.V0_2_0), stopped);
+        Progress progress = new Progress(_ -> { }, () -> 0);
+        Path file = new Dumper(new DirectorySource(List.of(stopped), List.of(), progress), progress).write(directory.resolve("dump"));
+        assertThat(progress.gaps()).isEmpty();
+        assertThat(stopped.resolve("identity")).content().startsWith("format=1");
+        try (Leasehold client = startNode()) {
+            new Restorer(client, InstantSource.system(), progress, Optional.empty(), false).read(file);
+            assertHolds(client, ROUNDS).assertObjectHolds(ROUNDS);
         }
     }
 

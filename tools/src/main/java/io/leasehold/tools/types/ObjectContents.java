@@ -1,0 +1,72 @@
+package io.leasehold.tools.types;
+
+import com.google.common.primitives.Bytes;
+import io.leasehold.structures.Backups;
+import io.leasehold.structures.Leasehold;
+import io.leasehold.structures.internal.backup.BackupClient;
+import io.leasehold.structures.internal.replicated.protocol.Operation;
+import io.leasehold.structures.internal.replicated.protocol.Spec;
+import io.leasehold.structures.internal.replicated.protocol.Structure;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+
+/// The snapshot of an object, whose type only the nodes need. One that was never used has no piece.
+final class ObjectContents implements Contents {
+    @Override
+    public String type() {
+        return "object";
+    }
+
+    @Override
+    public int codecs() {
+        return 3;
+    }
+
+    @Override
+    public boolean needsReplica() {
+        return true;
+    }
+
+    @Override
+    public Map<String, Long> size(Leasehold client, Item.Structure structure) {
+        return Map.of();
+    }
+
+    @Override
+    public void dump(Job job, Item.Structure structure, Consumer<Item> out) {
+        out.accept(Item.Gap.of(structure.name(), "the " + structure,
+                "a member of 0.2.0 leads it; upgrade the members, or stop one and dump it by --data"));
+    }
+
+    @Override
+    public void checkRestorable(Leasehold client, Item.Structure structure) {
+        Backups.of(client, LOAD_TIMEOUT).requireRestorable(spec(structure));
+    }
+
+    @Override
+    public Target restore(Job job, Item.Structure structure, int replicas) {
+        BackupClient cluster = Backups.of(job.client(), LOAD_TIMEOUT);
+        Structure object = cluster.create(spec(structure), replicas);
+        AtomicLong offset = new AtomicLong();
+        AtomicBoolean hasSnapshot = new AtomicBoolean();
+        return Target.ofBytes(pieces -> {
+            hasSnapshot.compareAndSet(false, !pieces.isEmpty());
+            byte[] bytes = Bytes.concat(pieces.toArray(byte[][]::new));
+            for (int from = 0; from < bytes.length; from += Operation.BATCH_BYTES) {
+                byte[] part = Arrays.copyOfRange(bytes, from, Math.min(bytes.length, from + Operation.BATCH_BYTES));
+                cluster.load(object, offset.getAndAdd(part.length), part);
+            }
+        }, () -> {
+            if (hasSnapshot.get()) {
+                cluster.load(object, offset.get(), new byte[0]);
+            }
+        });
+    }
+
+    private static Spec spec(Item.Structure structure) {
+        return new Spec(Spec.Kind.OBJECT, structure.name(), structure.codecs(), 0, 0);
+    }
+}
