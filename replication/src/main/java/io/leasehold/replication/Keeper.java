@@ -6,15 +6,20 @@ import io.leasehold.replication.disk.DataDirectory;
 import io.leasehold.replication.raft.Groups;
 import io.leasehold.replication.raft.Proposer;
 import io.leasehold.replication.state.Catalogue;
+import io.leasehold.replication.state.LockChange;
 import io.leasehold.replication.state.Structures;
+import io.leasehold.structures.internal.replicated.Checkups;
 import io.leasehold.structures.internal.replicated.ClusterClient;
+import io.leasehold.structures.internal.replicated.protocol.Answer;
 import io.leasehold.structures.internal.replicated.protocol.Command;
 import io.leasehold.structures.internal.replicated.protocol.Layout;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.replicated.protocol.Place;
+import io.leasehold.structures.internal.replicated.protocol.Response;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicReference;
@@ -26,6 +31,7 @@ final class Keeper {
     private static final System.Logger LOG = System.getLogger(Keeper.class.getName());
     /// A group returns to its first node when that has been back for so long, which keeps the leaders spread.
     private static final Duration RETURN_AFTER = Duration.ofSeconds(5);
+    private static final Duration CHECKUP_TIMEOUT = Duration.ofSeconds(1);
     private static final int CATALOGUE = Place.CATALOGUE.group();
 
     private final DataDirectory data;
@@ -84,8 +90,24 @@ final class Keeper {
     private void found() {
         Proposer proposer = groups.proposer(CATALOGUE);
         if (proposer != null && proposer.isLeader() && errand.isDone() && !admission.founders().isEmpty()) {
+            errand = CompletableFuture.runAsync(() -> found(proposer), Threads.virtual("leasehold-upkeep")::start);
+        }
+    }
+
+    /// A new cluster replicates its locks before it serves anyone, unless a founder is of 0.2.0.
+    private void found(Proposer proposer) {
+        // A leader that is still applying its log after a restart sees no cluster either.
+        Answer latest = proposer.propose(Command.repeatable(0, new Operation.Find("")), null, 0).join().answer();
+        if (!(latest instanceof Answer.Listing listing) || listing.layout().cluster() != 0) {
+            return;
+        }
+        List<Integer> others = admission.founders().stream().map(Layout.Member::node).filter(node -> node != self).toList();
+        Map<Integer, Boolean> upgraded = Checkups.upgraded(client.peers(), others, CHECKUP_TIMEOUT);
+        boolean hasHeardMost = 2 * (upgraded.size() + 1) > others.size() + 1;
+        if (upgraded.containsValue(false)
+                || (hasHeardMost && proposer.propose(new LockChange.Replicate(true)).join().answer() instanceof Answer.Lock)) {
             Operation found = new Operation.Found(client.random().nextLong(1, Long.MAX_VALUE), admission.founders());
-            errand = proposer.propose(Command.repeatable(0, found), null, 0);
+            Response _ = proposer.propose(Command.repeatable(0, found), null, 0).join();
         }
     }
 

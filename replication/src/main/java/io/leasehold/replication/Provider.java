@@ -17,6 +17,7 @@ import io.leasehold.structures.internal.replicated.Checkups;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
 import io.leasehold.structures.internal.replicated.protocol.Command;
 import io.leasehold.structures.internal.replicated.protocol.Encoder;
+import io.leasehold.structures.internal.replicated.protocol.LockRequest;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.replicated.protocol.Place;
 import io.leasehold.structures.internal.replicated.protocol.Request;
@@ -139,6 +140,9 @@ final class Provider implements CallProvider {
             return ifUpgraded(all, () -> CompletableFuture.supplyAsync(() -> new Response(0,
                     new Answer.Data(new Encoder().list(catalogue.demands(), (out, demand) -> demand.encode(out)).toBytes())), raftThreads));
         }
+        if (request.body() instanceof Request.OnLocks(LockRequest asked)) {
+            return new LockService(call.principal(), guard, proposer, catalogue, raftThreads).serve(asked);
+        }
         if (request.body() instanceof Request.Names(String after)) {
             // A policy may refuse most of many names, and the connection's thread must not ask it about all.
             return CompletableFuture.supplyAsync(() -> names(call.principal(), catalogue, after), raftThreads);
@@ -174,8 +178,9 @@ final class Provider implements CallProvider {
     }
 
     private CompletableFuture<Response> onStructure(Call call, Request request, Proposer proposer, Catalogue catalogue) {
-        if (request.body() instanceof Request.Names || request.body() instanceof Request.Demands) {
-            return now(new Answer.Invalid("only the catalogue has names"));
+        if (request.body() instanceof Request.Names || request.body() instanceof Request.Demands
+                || request.body() instanceof Request.OnLocks) {
+            return now(new Answer.Invalid("only the catalogue has names and locks"));
         }
         if (request.body() instanceof Request.Export export) {
             return exports.begin(call.principal(), request.group(), export, proposer, catalogue);
@@ -186,7 +191,7 @@ final class Provider implements CallProvider {
             case Request.Await await -> await.slot();
             case Request.Query query -> query.slot();
             case Request.Describe _, Request.Types _, Request.Checkup _, Request.Raft _, Request.Names _, Request.Demands _,
-                    Request.Export _, Request.Page _ -> throw new IllegalStateException("served before");
+                    Request.Export _, Request.Page _, Request.OnLocks _ -> throw new IllegalStateException("served before");
         };
         Place place = new Place(request.group(), slot);
         Held held = proposer.replica().find(slot);

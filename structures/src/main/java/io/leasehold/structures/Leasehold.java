@@ -201,7 +201,7 @@ public final class Leasehold implements AutoCloseable {
     ///
     /// @throws NoSuchNameException if it is gone, unless it is a lock, which a node frees by itself
     public void destroy(StructureInfo structure) {
-        if (structure.replicas() > 0) {
+        if (structure.replicas() > 0 && structure.kind() != StructureInfo.Kind.LOCK) {
             opener.destroy(structure.description.type(), structure.name());
         } else {
             Opener home = structure.found.isOfCluster() ? opener.cluster().orElse(opener) : opener;

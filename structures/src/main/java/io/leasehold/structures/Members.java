@@ -4,6 +4,7 @@ import com.google.common.base.Preconditions;
 import io.leasehold.lease.Cluster;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.Session;
+import io.leasehold.structures.internal.lock.ClusterLocks;
 import io.leasehold.structures.internal.replicated.Checkups;
 import io.leasehold.structures.internal.replicated.ClusterClient;
 import io.leasehold.structures.internal.replicated.Peers;
@@ -153,6 +154,17 @@ public final class Members {
         }
         return client.peers().describe(node, SUPPORT_TIMEOUT).flatMap(_ -> Checkups.of(client.peers(), node, SUPPORT_TIMEOUT))
                 .map(Health::new);
+    }
+
+    /// Says whether each [RemoteLock] of the cluster is replicated. In a new cluster it is. One that was founded by 0.2.0 keeps its locks
+    /// unreplicated until this call, because **clients of 0.2.0 know only those**, and would hold a lock beside its replicated holder.
+    ///
+    /// Turning replication on ends the holds of newer clients, and no lock is granted for the next 5.5 s. Repeating the call is harmless.
+    ///
+    /// @throws IllegalArgumentException for true, if a member is of 0.2.0 or does not respond; for false, if the cluster has ever granted a
+    ///     replicated lock, since the tokens would go back
+    public void replicateLocks(boolean isOn) {
+        ClusterLocks.replicate(client, isOn);
     }
 
     /// Admits a node. When it runs with an empty data directory, it gets the replicas that groups lack.

@@ -7,6 +7,9 @@ import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.internal.names.ReservedNames;
+import io.leasehold.structures.internal.lock.ClusterLocks;
+import io.leasehold.structures.internal.lock.Contender;
+import io.leasehold.structures.internal.lock.Hold;
 import io.leasehold.structures.internal.lock.LockType;
 import io.leasehold.structures.internal.lock.Tenure;
 import io.leasehold.structures.internal.lock.WaitLimit;
@@ -40,11 +43,15 @@ import org.jspecify.annotations.Nullable;
 /// }
 /// ```
 ///
-/// **A holder can lose the lock**: when it is paused or cut off for 1.5 s or more, when its connection breaks, or when the node restarts.
-/// Another client may then have it before the holder notices. So pass the [#token] to whatever the lock protects, and have that refuse a
-/// lower token than it has seen.
+/// On a durable cluster a lock is replicated on all members, and its holder keeps it through a fail-over; but see
+/// [Members#replicateLocks] for a cluster that was upgraded from 0.2.0. Elsewhere it lives on one node.
 ///
-/// The lock is not replicated and not strictly fair. A method that needs the node waits up to 10 s for an unreachable one, and then throws
+/// **A holder can lose the lock.** It can lose a replicated one when it is paused or reaches no majority for 3.75 s. It can lose an
+/// unreplicated one when it is paused or cut off for 1.5 s, when its connection breaks, or when the node restarts. Another client may then
+/// have it before the holder notices. So pass the [#token] to whatever the lock protects, and have that refuse a lower token than it has
+/// seen.
+///
+/// The lock is not strictly fair. A method waits about 10 s for an unreachable node or majority, and then throws
 /// [NodeUnavailableException]. Two handles of one name exclude each other, even in one thread; [Leasehold#lock] returns the same one each
 /// time.
 public final class RemoteLock implements Lock {
@@ -54,7 +61,9 @@ public final class RemoteLock implements Lock {
     private final InstantSource wallClock;
     /// The threads of this handle wait here, so that one of them at most asks the node.
     private final ReentrantLock local = new ReentrantLock(true);
-    private volatile @Nullable Tenure tenure;
+    private volatile @Nullable Hold hold;
+    /// Keeps what the session has learned of a durable cluster between acquisitions.
+    private volatile Optional<ClusterLocks> cluster = Optional.empty();
     private volatile boolean isClosed;
 
     RemoteLock(Opener opener, String name, InstantSource wallClock) {
@@ -133,33 +142,42 @@ public final class RemoteLock implements Lock {
     private boolean await(long timeoutNanos, boolean isInterruptible) {
         long startNanos = clock.getAsLong();
         BooleanSupplier isCancelled = () -> isInterruptible && Thread.currentThread().isInterrupted();
+        requireOpen();
+        cluster = ClusterLocks.of(opener.session(), opener.pacing());
+        Contender contender = cluster.map(locks -> new Contender(locks, name, left -> attemptUnreplicated(left, () -> false))).orElse(null);
         do {
             Duration left = Duration.ofNanos(Math.max(0, timeoutNanos - (clock.getAsLong() - startNanos)));
-            Optional<Tenure> begun = attempt(left, isCancelled);
+            Optional<? extends Hold> begun = contender == null ? attemptUnreplicated(left, isCancelled)
+                    : contender.attempt(left, () -> isClosed || isCancelled.getAsBoolean());
             if (begun.isPresent()) {
                 adopt(begun.get());
                 return true;
             }
+            requireOpen();
         } while (clock.getAsLong() - startNanos < timeoutNanos && !isCancelled.getAsBoolean());
         return false;
     }
 
+    private void requireOpen() {
+        Preconditions.checkState(!isClosed, "the client of lock '%s' is closed", name);
+    }
+
     /// Asks until the node has answered once.
-    private Optional<Tenure> attempt(Duration timeout, BooleanSupplier isCancelled) {
+    private Optional<Tenure> attemptUnreplicated(Duration timeout, BooleanSupplier isCancelled) {
         Session session = opener.session();
         // Whatever was granted in doubt ends by itself, so the lock is not acquired.
         Retry.Policy policy = (failure, deadline) -> failure instanceof OutcomeUnknownException
                 || failure instanceof LeaseConflictException || Retry.AT_MOST_ONCE.retries(failure, deadline);
         return new Retry("acquiring " + this, TimeLimit.DEFAULT, opener.pacing()).run(policy, () -> {
-            Preconditions.checkState(!isClosed, "the client of lock '%s' is closed", name);
+            requireOpen();
             return isCancelled.getAsBoolean() ? Optional.empty() : WaitLimit.of(session).attempt(timeout,
                     wait -> Tenure.begin(session.successor(Duration.ZERO), ReservedNames.LOCK_PREFIX + name, wait, wallClock));
         });
     }
 
     @SuppressWarnings("ReachabilityFenceUsage") // The waiting action is what keeps the handle reachable.
-    private void adopt(Tenure begun) {
-        tenure = begun;
+    private void adopt(Hold begun) {
+        hold = begun;
         // The client refers to its handles weakly, and must find this one again while it is held.
         CompletableFuture<Void> _ = begun.whenLost().thenRun(() -> Reference.reachabilityFence(this));
         if (isClosed) {
@@ -170,14 +188,14 @@ public final class RemoteLock implements Lock {
     /// Ends the hold and the waits, which the end of the session does not do if that outlives the client.
     void close() {
         isClosed = true;
-        Tenure current = tenure;
+        Hold current = hold;
         if (current != null) {
             current.lose();
         }
     }
 
-    private Tenure own() {
-        Tenure current = tenure;
+    private Hold own() {
+        Hold current = hold;
         if (current == null || !local.isHeldByCurrentThread()) {
             throw new IllegalMonitorStateException("this thread has not acquired lock '" + name + "'");
         }
@@ -195,8 +213,9 @@ public final class RemoteLock implements Lock {
         return LeaseExpiredException.of("lock '" + name + "' was lost, and another client may have held it since", null);
     }
 
-    /// The fencing token of this thread's hold, which is greater than that of each earlier holder. After a restart of the node or a
-    /// [#destroy], that rests on the clients' wall clocks: a token is at least the time of its hold in microseconds.
+    /// The fencing token of this thread's hold, which is greater than that of each earlier holder. A replicated lock takes it from
+    /// the log. For an unreplicated one, after a restart of the node or a [#destroy], that rests on the clients' wall clocks: a token is at
+    /// least the time of its hold in microseconds.
     ///
     /// @throws IllegalMonitorStateException if this thread has not acquired the lock
     public long token() {
@@ -221,10 +240,10 @@ public final class RemoteLock implements Lock {
     /// @throws IllegalMonitorStateException if this thread has not acquired the lock
     @Override
     public void unlock() {
-        Tenure current = own();
+        Hold current = own();
         try {
             if (local.getHoldCount() == 1) {
-                tenure = null;
+                hold = null;
                 if (!current.end()) {
                     throw loss();
                 }

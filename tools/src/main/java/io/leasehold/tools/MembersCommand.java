@@ -46,6 +46,19 @@ final class MembersCommand {
         }
     }
 
+    @Command(name = "locks", mixinStandardHelpOptions = true,
+            description = "Says whether locks are replicated. Clients of 0.2.0 share only unreplicated locks with newer ones.")
+    int locks(@Mixin Nodes nodes, @Parameters(paramLabel = "replicated|unreplicated", description = "what they are to be") String kind)
+            throws InterruptedException {
+        if (!List.of("replicated", "unreplicated").contains(kind)) {
+            throw new IllegalArgumentException("locks are 'replicated' or 'unreplicated', not '" + kind + "'");
+        }
+        try (Watch watch = nodes.open()) {
+            reach(watch).members().replicateLocks(kind.equals("replicated"));
+            return print(List.of("locks are " + kind));
+        }
+    }
+
     @Command(name = "add", mixinStandardHelpOptions = true,
             description = "Admits a node. It joins when it runs with an empty data directory.")
     int add(@Mixin Nodes nodes, @Parameters(paramLabel = "N", description = "the number of the new node") int node,

@@ -1,9 +1,12 @@
 package io.leasehold.replication.raft;
 
+import com.google.common.collect.Comparators;
 import io.leasehold.rdma.internal.shared.Threads;
+import io.leasehold.replication.state.Catalogue;
 import io.leasehold.replication.state.Entry;
 import io.leasehold.replication.state.Held;
 import io.leasehold.replication.state.HeldObject;
+import io.leasehold.replication.state.LockChange;
 import io.leasehold.replication.state.Structures;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
 import io.leasehold.structures.internal.replicated.protocol.Command;
@@ -20,6 +23,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftClientRequest;
@@ -43,6 +47,7 @@ public final class Proposer {
     private final Replica replica;
     private final Surroundings node;
     private final Gate gate;
+    private final LockExpiry lockExpiry;
     private final ClientId client = ClientId.randomId();
     private final Backlog<Pending> backlog = new Backlog<>(Settings.ENTRY_BYTES);
     private final Thread thread;
@@ -68,6 +73,7 @@ public final class Proposer {
         this.replica = replica;
         this.node = node;
         gate = new Gate(replica, node.clock());
+        lockExpiry = new LockExpiry(node.clock());
         thread = Threads.daemon("leasehold-proposer-" + group).unstarted(this::run);
     }
 
@@ -94,6 +100,24 @@ public final class Proposer {
     /// @param bytes about how long it is
     public CompletableFuture<Response> propose(Command command, @Nullable Spec spec, int bytes) {
         return enqueue(command.slot(), spec, new Entry.Run(command), bytes);
+    }
+
+    /// Logs and applies a change of the catalogue's locks.
+    public CompletableFuture<Response> propose(LockChange change) {
+        return enqueue(0, null, new Entry.OnLocks(change), 0);
+    }
+
+    public Timeouts timeouts() {
+        return node.timeouts();
+    }
+
+    /// Ends the holds that nobody renews.
+    void expireLocks() {
+        if (replica.contents() instanceof Catalogue catalogue) {
+            for (LockChange expiry : lockExpiry.due(catalogue.locks().rows().toList())) {
+                CompletableFuture<Response> _ = propose(expiry);
+            }
+        }
     }
 
     /// Grants the right to read this node's copy of a structure for a while.
@@ -146,7 +170,13 @@ public final class Proposer {
 
     /// Waits until a queue may have an element, or room.
     public CompletableFuture<Response> await(int slot, boolean forRoom) {
-        return replica.watch(slot, forRoom, WATCH_TIMEOUT).thenApply(isReady -> new Response(0, new Answer.Value(isReady ? 1 : 0)));
+        return await(() -> !(replica.find(slot) instanceof Held held) || held.isReady(forRoom), WATCH_TIMEOUT)
+                .thenApply(isReady -> new Response(0, new Answer.Value(isReady ? 1 : 0)));
+    }
+
+    /// Completes with true when the replica meets a condition, and with false after `timeout`, which it limits.
+    public CompletableFuture<Boolean> await(BooleanSupplier condition, Duration timeout) {
+        return replica.watch(condition, Comparators.min(timeout, WATCH_TIMEOUT));
     }
 
     /// Appends an entry if keys have expired or claims have lapsed, since only entries advance the time of the log.

@@ -24,6 +24,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
@@ -61,7 +62,7 @@ public final class Replica extends BaseStateMachine {
     private record Storage(Promises promises, Snapshots snapshots) {
     }
 
-    private record Watch(int slot, boolean forRoom, CompletableFuture<Boolean> ready) {
+    private record Watch(BooleanSupplier condition, CompletableFuture<Boolean> ready) {
     }
 
     /// The answers to an entry, which Ratis hands to the proposer in this process as they are.
@@ -245,10 +246,10 @@ public final class Replica extends BaseStateMachine {
         promises().keepMembers(index);
     }
 
-    /// Completes with true when a caller that is blocked on the queue in `slot` should try again, and with false after `timeout`.
+    /// Completes with true when `condition` holds, now or after an entry, and with false after `timeout`.
     @SuppressWarnings("FutureReturnValueIgnored") // The action cannot fail.
-    CompletableFuture<Boolean> watch(int slot, boolean forRoom, Duration timeout) {
-        Watch watch = new Watch(slot, forRoom, new CompletableFuture<>());
+    CompletableFuture<Boolean> watch(BooleanSupplier condition, Duration timeout) {
+        Watch watch = new Watch(condition, new CompletableFuture<>());
         watches.add(watch);
         watch.ready.completeOnTimeout(false, timeout.toNanos(), TimeUnit.NANOSECONDS).whenComplete((_, _) -> watches.remove(watch));
         check(watch);
@@ -256,8 +257,7 @@ public final class Replica extends BaseStateMachine {
     }
 
     private void check(Watch watch) {
-        Held held = find(watch.slot);
-        if (held == null || held.isReady(watch.forRoom)) {
+        if (watch.condition.getAsBoolean()) {
             watch.ready.complete(true);
         }
     }

@@ -44,6 +44,7 @@ record Running(int group, RaftServer.Division division, Proposer proposer, Inbox
     void tick() {
         if (proposer.isLeader()) {
             proposer.tick();
+            proposer.expireLocks();
         }
         replica().snapshotIfDue(index -> {
             CompletableFuture<Long> _ = division.getRaftLog().purge(index);

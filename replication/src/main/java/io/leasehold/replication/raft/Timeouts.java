@@ -1,6 +1,7 @@
 package io.leasehold.replication.raft;
 
 import com.google.common.collect.Comparators;
+import io.leasehold.structures.internal.replicated.protocol.LockRequest;
 import java.time.Duration;
 
 /// The times that follow from a node's election timeout.
@@ -15,6 +16,11 @@ public record Timeouts(Duration election) {
     /// How long a grant to read one-sidedly lasts. A group with readers logs an entry at each half of it.
     public int authorityMillis() {
         return Math.toIntExact(election.toMillis() * 7 / 5);
+    }
+
+    /// How long a hold on a lock lasts after a renewal. It has room for a call to a silent leader, and for a few elections.
+    public int lockMillis() {
+        return Math.max(LockRequest.TERM_MILLIS, Math.toIntExact(election.toMillis() * 9));
     }
 
     /// A sync, an entry or a request to the control thread that takes longer is taken to hang.

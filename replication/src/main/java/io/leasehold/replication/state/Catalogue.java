@@ -4,10 +4,12 @@ import com.google.common.base.Preconditions;
 import com.google.common.collect.ListMultimap;
 import com.google.common.collect.MultimapBuilder;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
+import io.leasehold.structures.internal.replicated.protocol.Command;
 import io.leasehold.structures.internal.replicated.protocol.Decoder;
 import io.leasehold.structures.internal.replicated.protocol.Demand;
 import io.leasehold.structures.internal.replicated.protocol.Encoder;
 import io.leasehold.structures.internal.replicated.protocol.Layout;
+import io.leasehold.structures.internal.replicated.protocol.LockRequest;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.replicated.protocol.Place;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
@@ -26,7 +28,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// The contents of group 0: members, groups and names. Only the applier changes it, and other threads may use the public methods.
+/// The contents of group 0: members, groups, names and locks. Only the applier changes it, and other threads may use the public methods.
 public final class Catalogue extends Contents {
     private static final int NAMES_MAX = 1 << 16;
     private static final int PARTITIONS_MAX = 64;
@@ -36,6 +38,7 @@ public final class Catalogue extends Contents {
     /// The names of the structures whose nodes a program has chosen.
     private final Set<String> pinned = new ConcurrentSkipListSet<>();
     private final Assignment assignment = new Assignment();
+    private final LockTable locks = new LockTable(this::layout);
     private volatile Layout layout = Layout.UNFOUNDED;
     private volatile int groupsMade;
     private volatile boolean isUpgraded;
@@ -68,6 +71,15 @@ public final class Catalogue extends Contents {
                 .map(Place::group).collect(Collectors.toSet());
     }
 
+    public LockTable locks() {
+        return locks;
+    }
+
+    Answer apply(LockChange change, Moment now) {
+        isUpgraded = true;
+        return locks.apply(change, now);
+    }
+
     /// The structure in a place; `null` if it is destroyed, or this replica has not heard of it yet.
     public @Nullable Spec specAt(Place place) {
         return byPlace.get(place);
@@ -93,6 +105,11 @@ public final class Catalogue extends Contents {
     Answer execute(int slot, Operation operation, Moment now) {
         if (needsUpgrade(operation)) {
             isUpgraded = true;
+        }
+        if (locks.isReplicated() && Command.repeatable(slot, operation).equals(LockRequest.PROBE)) {
+            Encoder out = new Encoder();
+            layout.encode(out);
+            return new Answer.Data(out.toBytes());
         }
         try {
             Structure concerned = operation instanceof Operation.OnCatalogue known ? execute(known) : null;
@@ -187,6 +204,7 @@ public final class Catalogue extends Contents {
         // A member of 0.2.0 must be able to load it as long as it can read the log.
         if (isUpgraded) {
             out.list(pinned, Encoder::text);
+            locks.encode(out);
         }
         return Image.of(List.of(out.toBytes()));
     }
@@ -199,6 +217,7 @@ public final class Catalogue extends Contents {
             isUpgraded = in.hasMore();
             if (isUpgraded) {
                 pinned.addAll(in.list(Decoder::text));
+                locks.load(in);
             }
             return structures;
         }).forEach(this::add);

@@ -36,6 +36,10 @@ public record Entry(long term, long timeMicros, long roomBytes, List<Item> items
     public record Piece(boolean isFirst, boolean isLast, byte[] bytes) implements Item {
     }
 
+    /// Changes the catalogue's locks.
+    public record OnLocks(LockChange change) implements Item {
+    }
+
     public static Entry decode(ByteBuffer bytes) {
         return Decoder.read(bytes, in -> new Entry(in.i64(), in.i64(), in.i64(), in.list(Entry::item)));
     }
@@ -48,6 +52,7 @@ public record Entry(long term, long timeMicros, long roomBytes, List<Item> items
             case 3 -> new Attach(in.i32(), Spec.decode(in), in.i32());
             case 4 -> new Piece(in.bool(), in.bool(), in.bytes());
             case 5 -> new Authorise(in.i32());
+            case 6 -> new OnLocks(LockChange.decode(in));
             default -> throw Decoder.unknown("log item", code);
         };
     }
@@ -62,6 +67,7 @@ public record Entry(long term, long timeMicros, long roomBytes, List<Item> items
                     attach.spec.encode(out.u8(3).i32(attach.slot));
                     out.i32(attach.seed);
                 }
+                case OnLocks locks -> locks.change.encode(out.u8(6));
                 case Piece piece -> out.u8(4).bool(piece.isFirst).bool(piece.isLast).bytes(piece.bytes);
             }
         }).toBytes();

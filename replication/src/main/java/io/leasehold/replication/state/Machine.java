@@ -74,6 +74,7 @@ public final class Machine {
                 }
                 case Entry.Run(Command command) -> run(command, now);
                 case Entry.Piece piece -> add(piece, now);
+                case Entry.OnLocks(LockChange change) -> ((Catalogue) contents).apply(change, now);
                 case Entry.Authorise _ -> new Answer.Value(0);
                 case Entry.Attach attach -> {
                     contents.attach(attach, now);

@@ -1,6 +1,7 @@
 package io.leasehold.structures.internal.inventory;
 
 import com.google.common.base.Suppliers;
+import com.google.common.collect.Streams;
 import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.NameEntry;
 import io.leasehold.lease.NoSuchNameException;
@@ -9,6 +10,8 @@ import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.RemoteHeap;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.internal.names.ReservedNames;
+import io.leasehold.structures.internal.lock.ClusterLocks;
+import io.leasehold.structures.internal.lock.LockType;
 import io.leasehold.structures.internal.replicated.protocol.Structure;
 import io.leasehold.structures.internal.retry.Retry;
 import io.leasehold.structures.internal.retry.TimeLimit;
@@ -51,7 +54,7 @@ public final class Inventory {
 
     public Stream<Found> list() {
         List<Structure> replicated = opener.replication(TimeLimit.DEFAULT).map(Replication::list).orElse(List.of());
-        return Stream.concat(replicated.stream().map(this::of), unreplicated());
+        return Streams.concat(replicated.stream().map(this::of), replicatedLocks(), unreplicated());
     }
 
     /// A member lists the names of its cluster in place of their parts.
@@ -85,7 +88,7 @@ public final class Inventory {
         String lock = ReservedNames.LOCK_PREFIX + name;
         return opener.replication(TimeLimit.DEFAULT).flatMap(catalogue -> catalogue.find(name)).map(this::of)
                 .or(() -> home(AccessPolicy.Kind.HEAP, name).heap(name, 0)).or(() -> home(AccessPolicy.Kind.NAMED, name).memory(name))
-                .or(() -> home(AccessPolicy.Kind.NAMED, lock).memory(lock));
+                .or(() -> replicatedLock(name)).or(() -> home(AccessPolicy.Kind.NAMED, lock).memory(lock));
     }
 
     /// Returns nothing if the name does not exist, or not any more.
@@ -99,6 +102,19 @@ public final class Inventory {
 
     private Found of(Structure structure) {
         return new Found(opener.recognise(structure.spec()), structure.replicas(), structure.places().size(), 0);
+    }
+
+    private Stream<Found> replicatedLocks() {
+        return ClusterLocks.of(opener.session(), opener.pacing()).stream()
+                .flatMap(locks -> locks.list().stream().map(name -> of(locks, name)));
+    }
+
+    private Optional<Found> replicatedLock(String name) {
+        return ClusterLocks.of(opener.session(), opener.pacing()).filter(locks -> locks.has(name)).map(locks -> of(locks, name));
+    }
+
+    private static Found of(ClusterLocks locks, String name) {
+        return new Found(Description.of(LockType.TYPE, name), locks.replicas(), 1, 0);
     }
 
     private Optional<Found> memory(String name) {

@@ -2,12 +2,15 @@ package io.leasehold.structures.internal.lock;
 
 import io.leasehold.lease.NamedMemory;
 import io.leasehold.lease.NoSuchNameException;
+import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.internal.names.ReservedNames;
 import io.leasehold.structures.internal.retry.TimeLimit;
 import io.leasehold.structures.internal.type.Description;
 import io.leasehold.structures.internal.type.Opener;
 import io.leasehold.structures.internal.type.StructureType;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -24,10 +27,17 @@ public record LockType(String name) implements StructureType {
 
     @Override
     public void destroy(Opener opener, String lock) {
+        boolean isReplicated = ClusterLocks.of(opener.session(), opener.pacing()).map(locks -> locks.destroy(lock)).orElse(false);
         try {
-            opener.destroying(lock, TimeLimit.DEFAULT, now -> now.freeNamed(ReservedNames.LOCK_PREFIX + lock));
+            // Beside replicated locks, an unreplicated one is left over from 0.2.0, and not worth waiting for its node.
+            opener.destroying(lock, isReplicated ? TimeLimit.fixed(Duration.ZERO) : TimeLimit.DEFAULT,
+                    now -> now.freeNamed(ReservedNames.LOCK_PREFIX + lock));
         } catch (NoSuchNameException _) {
             // The node frees an unused lock at any time, which must not fail a program that tidies up after itself.
+        } catch (NodeUnavailableException | OutcomeUnknownException e) {
+            if (!isReplicated) {
+                throw e;
+            }
         }
     }
 }

@@ -22,12 +22,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
-/// One client's hold on a lock, from its acquisition to its release or loss. Thread-safe.
+/// A hold on an unreplicated lock. Thread-safe.
 ///
 /// No lease outlives the node's longest term, and between two leases on one range a waiting client would get its turn. So a lock has two
 /// cells. A client needs both at once to begin, and then keeps one. From time to time it leases the other before it gives that one up.
 /// The first cell holds the latest token, and the mark that lets the node free the lock when it is unused.
-public final class Tenure {
+public final class Tenure implements Hold {
     private static final int CELL_BYTES = ReservedNames.LOCK_BYTES / 2;
     /// The session extends a lease by this at half-life, so a client that falls silent keeps the lock for 1.5 s to 6 s.
     private static final Duration TERM = Duration.ofSeconds(3);
@@ -153,7 +153,7 @@ public final class Tenure {
         return left;
     }
 
-    /// Gives the lock up as lost, unless the hold is over.
+    @Override
     public synchronized void lose() {
         if (over.getCount() > 0) {
             over.countDown();
@@ -163,11 +163,12 @@ public final class Tenure {
         }
     }
 
+    @Override
     public long token() {
         return token;
     }
 
-    /// Once this has returned false, it always does.
+    @Override
     public synchronized boolean isKept() {
         if (!lease.isLive()) {
             lose();
@@ -175,11 +176,12 @@ public final class Tenure {
         return over.getCount() > 0;
     }
 
+    @Override
     public CompletableFuture<Void> whenLost() {
         return lost.copy();
     }
 
-    /// Releases the lock, and returns whether it was kept until now.
+    @Override
     public boolean end() {
         Lease last;
         boolean wasKept;

@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
 /// Asks a node how it is.
@@ -40,6 +41,13 @@ public final class Checkups {
     /// Whether a node responds, and is of 0.2.0.
     public static boolean areUnknownTo(Peers peers, int node, Duration timeout) {
         return ask(peers, node, timeout).filter(Answer.Invalid.class::isInstance).isPresent();
+    }
+
+    /// Says for each of the nodes that respond whether it is of a later release than 0.2.0.
+    public static Map<Integer, Boolean> upgraded(Peers peers, List<Integer> nodes, Duration timeout) {
+        Map<Integer, Boolean> found = new TreeMap<>();
+        nodes.forEach(node -> ask(peers, node, timeout).ifPresent(answer -> found.put(node, answer instanceof Answer.Health)));
+        return found;
     }
 
     private static Optional<Answer> ask(Peers peers, int node, Duration timeout) {

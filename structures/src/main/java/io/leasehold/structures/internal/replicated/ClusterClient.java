@@ -156,6 +156,11 @@ public final class ClusterClient {
         return send(group, search(group, false, deadline), body);
     }
 
+    /// As [#ask], for a request that changes something and may run twice. It fails as [#run] does.
+    public Reply tell(int group, Request.Body body, Deadline deadline) {
+        return send(group, search(group, true, deadline), body);
+    }
+
     private Contact contact(int group) {
         return contacts.getOrDefault(group, Contact.NONE);
     }

@@ -120,6 +120,14 @@ public sealed interface Answer {
         public static final Health WELL = new Health(List.of(), true, 0, 0, 0);
     }
 
+    /// Whether a [LockRequest] has found or done what it asked for.
+    ///
+    /// @param token of the lock's present hold; 0 if it has none
+    /// @param termMillis how long that hold lasts after each request
+    /// @param layoutVersion lets a client that only uses locks follow the members
+    record Lock(boolean isMet, long token, int termMillis, long layoutVersion) implements Answer {
+    }
+
     static Answer decode(Decoder in) {
         int code = in.u8();
         return switch (code) {
@@ -142,6 +150,7 @@ public sealed interface Answer {
                     in.list(each -> new Progress(each.i32(), each.i32(), each.i64(), each.i64(), each.i64(), each.list(Decoder::i32))));
             case 23 -> new Support(in.list(each -> each.list(Decoder::text)), in.list(Decoder::i32));
             case 24 -> new Health(in.list(Decoder::text), in.bool(), in.i64(), in.i32(), in.i64());
+            case 32 -> new Lock(in.bool(), in.i64(), in.i32(), in.i64());
             default -> throw Decoder.unknown("answer", code);
         };
     }
@@ -161,6 +170,7 @@ public sealed interface Answer {
                     .list(support.suspendedGroups, Encoder::i32);
             case Health health -> out.u8(24).list(health.troubles, Encoder::text).bool(health.isSettled).i64(health.syncNanos)
                     .i32(health.damagedFiles).i64(health.unappliedEntries);
+            case Lock lock -> out.u8(32).bool(lock.isMet).i64(lock.token).i32(lock.termMillis).i64(lock.layoutVersion);
             case Value value -> out.u8(16).i64(value.value);
             case Data data -> out.u8(17).bytes(data.bytes);
             case Edited edited -> out.u8(18)

@@ -4,6 +4,7 @@ import com.google.common.base.Preconditions;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.UUID;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
@@ -72,6 +73,10 @@ public final class Decoder {
         ByteBuffer view = require(length).slice(buffer.position(), length);
         buffer.position(buffer.position() + length);
         return view;
+    }
+
+    public UUID uuid() {
+        return new UUID(i64(), i64());
     }
 
     public String text() {

@@ -4,6 +4,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.UUID;
 import java.util.function.BiConsumer;
 
 /// Builds a message: big-endian numbers, and bytes, text and lists that follow their length. Not thread-safe.
@@ -40,6 +41,10 @@ public final class Encoder {
     public Encoder bytes(byte[] value) {
         room(Integer.BYTES + value.length).putInt(value.length).put(value);
         return this;
+    }
+
+    public Encoder uuid(UUID value) {
+        return i64(value.getMostSignificantBits()).i64(value.getLeastSignificantBits());
     }
 
     public Encoder text(String value) {

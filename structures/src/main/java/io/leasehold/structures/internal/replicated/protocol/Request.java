@@ -77,6 +77,10 @@ public record Request(long cluster, int group, Body body) {
     public record Page(long export, long number) implements Body {
     }
 
+    /// Concerns the replicated locks.
+    public record OnLocks(LockRequest request) implements Body {
+    }
+
     public static Request decode(byte[] bytes) {
         return Decoder.read(bytes, in -> {
             int version = in.u8();
@@ -102,6 +106,7 @@ public record Request(long cluster, int group, Body body) {
             case 11 -> new Demands();
             case 16 -> new Export(in.i64(), in.list(Decoder::i32));
             case 17 -> new Page(in.i64(), in.i64());
+            case 18 -> new OnLocks(LockRequest.decode(in));
             default -> throw Decoder.unknown("request", code);
         };
     }
@@ -112,6 +117,7 @@ public record Request(long cluster, int group, Body body) {
             case Propose propose -> propose.command.encode(out.u8(1));
             case Authorise authorise -> out.u8(2).i32(authorise.slot);
             case Await await -> out.u8(3).i32(await.slot).bool(await.forRoom);
+            case OnLocks locks -> locks.request.encode(out.u8(18));
             case Describe _ -> out.u8(4);
             case Raft raft -> out.u8(5).u8(raft.method).bytes(raft.message);
             case Demands _ -> out.u8(11);

@@ -1,0 +1,64 @@
+package io.leasehold.replication;
+
+import static io.leasehold.structures.internal.replicated.protocol.LockRequest.target;
+
+import io.leasehold.lease.AccessPolicy;
+import io.leasehold.replication.raft.Proposer;
+import io.leasehold.replication.state.Catalogue;
+import io.leasehold.replication.state.LockChange;
+import io.leasehold.replication.state.LockTable;
+import io.leasehold.structures.internal.replicated.protocol.Answer;
+import io.leasehold.structures.internal.replicated.protocol.Encoder;
+import io.leasehold.structures.internal.replicated.protocol.LockRequest;
+import io.leasehold.structures.internal.replicated.protocol.Operation;
+import io.leasehold.structures.internal.replicated.protocol.Response;
+import java.time.Duration;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+
+/// Serves one principal's request about locks at the leader of the catalogue.
+///
+/// @param slow runs what would hold up the connection's thread
+record LockService(String principal, Guard guard, Proposer proposer, Catalogue catalogue, Executor slow) {
+    private static final int NAMES_MAX = 256;
+
+    CompletableFuture<Response> serve(LockRequest request) {
+        LockTable table = catalogue.locks();
+        if (catalogue.layout().cluster() == 0 || !(table.isReplicated() || request instanceof LockRequest.Replicate)) {
+            // Clients ask only after a probe, so this replica is behind. Otherwise the entry would stop any member of 0.2.0.
+            return CompletableFuture.completedFuture(proposer.redirect());
+        }
+        return switch (request) {
+            case LockRequest.Acquire(String name, UUID holder) -> propose(target(name),
+                    new LockChange.Grant(name, holder, principal, guard.quota(principal).leases(), proposer.timeouts().lockMillis()));
+            case LockRequest.Renew(String name, UUID holder, long token) ->
+                propose(target(name), new LockChange.Renew(name, holder, token));
+            case LockRequest.Release(String name, UUID holder, long token) ->
+                propose(target(name), new LockChange.Release(name, holder, token));
+            case LockRequest.Destroy(String name, long token) -> {
+                guard.checkChange(principal, target(name), new Operation.Drop());
+                yield propose(target(name), new LockChange.Destroy(name, token));
+            }
+            case LockRequest.Replicate(boolean isOn) -> propose(Guard.MEMBERS, new LockChange.Replicate(isOn));
+            case LockRequest.Await(String name, int millis) -> {
+                guard.check(principal, target(name), false);
+                yield proposer.await(() -> table.isFree(name), Duration.ofMillis(millis))
+                        .thenApply(isFree -> new Response(0, table.answer(name, isFree || table.isFree(name))));
+            }
+            case LockRequest.Names(String from, int most) -> CompletableFuture.supplyAsync(() -> names(from, most), slow);
+        };
+    }
+
+    private CompletableFuture<Response> propose(AccessPolicy.Target target, LockChange change) {
+        guard.check(principal, target, true);
+        return proposer.propose(change);
+    }
+
+    private Response names(String from, int most) {
+        List<String> page = catalogue.locks().names(from).filter(name -> guard.may(principal, target(name), false))
+                .limit(Math.clamp(most, 0, NAMES_MAX)).toList();
+        return new Response(0, new Answer.Data(new Encoder().list(page, Encoder::text).toBytes()));
+    }
+}

@@ -1,0 +1,225 @@
+package io.leasehold.replication;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.common.io.MoreFiles;
+import com.google.common.io.RecursiveDeleteOption;
+import io.leasehold.lease.AccessDeniedException;
+import io.leasehold.lease.CapacityException;
+import io.leasehold.lease.DurableNode;
+import io.leasehold.lease.LeaseExpiredException;
+import io.leasehold.lease.NodeOptions;
+import io.leasehold.lease.PolicyFile;
+import io.leasehold.lease.Session;
+import io.leasehold.lease.SessionOptions;
+import io.leasehold.rdma.DeviceOptions;
+import io.leasehold.rdma.Link;
+import io.leasehold.structures.Leasehold;
+import io.leasehold.structures.RemoteLock;
+import io.leasehold.structures.StructureInfo;
+import io.leasehold.structures.internal.replicated.Peers;
+import io.leasehold.testkit.Await;
+import io.leasehold.testsupport.Ports;
+import io.leasehold.testsupport.Relay;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Locks on durable clusters, as applications and operators use them.
+@Timeout(value = 180, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+final class ReplicatedLockTest {
+    private static final Duration LONG = TestCluster.LONG;
+    /// After this, a hold that nobody renews has gone to the next client.
+    private static final Duration BEYOND_A_TERM = Duration.ofSeconds(7);
+    private static final SessionOptions TCP = SessionOptions.defaults().withDevice(DeviceOptions.soft().withLinks(Link.TCP));
+
+    @TempDir
+    private Path root;
+    private final List<AutoCloseable> opened = new ArrayList<>();
+
+    @AfterEach
+    void close() throws Exception {
+        for (AutoCloseable each : opened.reversed()) {
+            each.close();
+        }
+    }
+
+    private <T extends AutoCloseable> T own(T resource) {
+        opened.add(resource);
+        return resource;
+    }
+
+    /// A client whose session is with one address alone.
+    private Leasehold at(String address) {
+        return own(Leasehold.on(own(Session.connect(address, TCP))));
+    }
+
+    private static RemoteLock acquired(Leasehold client, String name) {
+        RemoteLock lock = client.lock(name);
+        assertThat(lock.tryLock()).isTrue();
+        return lock;
+    }
+
+    private static long tokenOfOneHold(RemoteLock lock) {
+        lock.lock();
+        try {
+            return lock.token();
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    private static CompletableFuture<Long> waiter(RemoteLock lock) {
+        return CompletableFuture.supplyAsync(() -> tokenOfOneHold(lock), Thread.ofVirtual()::start);
+    }
+
+    private static void assertLost(RemoteLock lock) {
+        assertThat(lock.whenLost()).succeedsWithin(LONG);
+        assertThat(lock.isHeldByCurrentThread()).isFalse();
+        assertThatThrownBy(lock::unlock).isInstanceOf(LeaseExpiredException.class);
+    }
+
+    @Test
+    void allAddressesLeadToOneLock_whichOutlivesItsLeader() throws Exception {
+        TestCluster cluster = own(new TestCluster(root, 3));
+        Leasehold client = cluster.connect();
+        RemoteLock lock = acquired(client, "report");
+        long token = lock.token();
+        List<RemoteLock> others = cluster.addresses().stream().map(address -> at(address).lock("report")).toList();
+        assertThat(others).noneMatch(RemoteLock::tryLock);
+        assertThat(client.list()).singleElement().hasToString("lock 'report'").returns(3, StructureInfo::replicas);
+        cluster.stop(TestCluster.leader(client, 0));
+        assertThat(others).noneMatch(RemoteLock::tryLock);
+        List<CompletableFuture<Long>> waiters = others.stream().map(ReplicatedLockTest::waiter).toList();
+        lock.unlock();
+        assertThat(waiters).map(CompletableFuture::join).doesNotHaveDuplicates().allMatch(next -> next > token);
+    }
+
+    @Test
+    void thePolicyGuardsEachLock_andDestroyingOrClosingEndsAHold() throws Exception {
+        Path policy = Files.writeString(root.resolve("policy"), "ops admin *\nshop write lock/shop-*\nshop quota leases=2\n");
+        TestCluster cluster = own(new TestCluster(root, 1, NodeOptions.ofMemory(64 << 20).withPolicy(PolicyFile.read(policy))));
+        Leasehold ops = cluster.connect(TCP.withPrincipal("ops"));
+        Leasehold shop = cluster.connect(TCP.withPrincipal("shop"));
+        RemoteLock secret = acquired(ops, "secret");
+        RemoteLock first = acquired(shop, "shop-1");
+        RemoteLock second = acquired(shop, "shop-2");
+        assertThatThrownBy(shop.lock("shop-3")::lock).isInstanceOf(CapacityException.class);
+        assertThatThrownBy(shop.lock("secret")::lock).isInstanceOf(AccessDeniedException.class);
+        assertThatThrownBy(() -> RemoteLock.destroy(shop.session(), "shop-1")).isInstanceOf(AccessDeniedException.class);
+        assertThatIllegalArgumentException().isThrownBy(ops.lock("x".repeat(251))::lock).withMessageContaining("250 bytes");
+        assertThat(shop.list()).map(StructureInfo::name).containsExactly("shop-1", "shop-2");
+        assertThatThrownBy(() -> shop.members().replicateLocks(false)).isInstanceOf(AccessDeniedException.class);
+        assertThatIllegalArgumentException().isThrownBy(() -> ops.members().replicateLocks(false)).withMessageContaining("lower tokens");
+
+        ops.destroy(ops.describe("shop-1").orElseThrow());
+        assertThat(tokenOfOneHold(ops.lock("shop-1"))).isGreaterThan(first.token());
+        assertLost(first);
+        shop.close();
+        assertLost(second);
+        assertThatIllegalStateException().isThrownBy(second::lock);
+        secret.unlock();
+        assertThat(ops.list()).isEmpty();
+        assertThat(ops.describe("secret")).isEmpty();
+    }
+
+    @Test
+    @Tag("long")
+    void aHolderThatIsCutOffLosesTheLockBeforeAWaiterGetsIt_andWaitingLogsNothing() throws Exception {
+        int port = Ports.unused();
+        Relay relay = own(new Relay(port));
+        NodeOptions options = NodeOptions.ofMemory(64 << 20);
+        // The holder would go round the relay if the catalogue had the node's own address.
+        own(DurableNode.start(options.withDevice(options.device().withAddress("127.0.0.1", port)), root, List.of(relay.address())));
+        Leasehold other = at("127.0.0.1:" + port);
+        Peers peers = TestCluster.raw(other.session()).peers();
+        LongSupplier entries = () -> peers.describe(0, LONG).orElseThrow().replicas().getFirst().applied();
+        Await.until(LONG, "the node has joined", () -> peers.describe(0, LONG).flatMap(status -> status.layout().member(0))
+                .filter(member -> member.directory() != 0).isPresent());
+        RemoteLock lock = acquired(at(relay.address()), "report");
+        relay.hold();
+        long before = entries.getAsLong();
+        assertThat(tokenOfOneHold(other.lock("report"))).isGreaterThan(lock.token());
+        assertThat(lock.isHeldByCurrentThread()).isFalse();
+        assertThat(entries.getAsLong() - before).as("a renewal, the probe, the refusal, the expiry, the grant and the release")
+                .isLessThanOrEqualTo(6);
+        assertLost(lock);
+        relay.restore();
+    }
+
+    @Test
+    @Tag("long")
+    void aWaitCanBeInterrupted_andAHandleFindsAClusterThatWasFoundedAnew() throws Exception {
+        TestCluster cluster = own(new TestCluster(root, 1));
+        RemoteLock lock = cluster.connect().lock("report");
+        long token = tokenOfOneHold(lock);
+        cluster.stop(0);
+        FutureTask<Boolean> wait = new FutureTask<>(() -> lock.tryLock(1, TimeUnit.DAYS));
+        Thread thread = Thread.ofPlatform().daemon().start(wait);
+        Await.until(LONG, "a wait for a leader", () -> thread.getState() == Thread.State.TIMED_WAITING);
+        thread.interrupt();
+        assertThatThrownBy(wait::get).hasCauseInstanceOf(InterruptedException.class);
+        MoreFiles.deleteRecursively(cluster.directory(0), RecursiveDeleteOption.ALLOW_INSECURE);
+        cluster.start(0);
+        assertThat(tokenOfOneHold(lock)).isGreaterThan(token);
+    }
+
+    @Test
+    @Tag("long")
+    void aHoldOutlastsAllFirstMembers() throws Exception {
+        TestCluster cluster = own(new TestCluster(root, 3));
+        RemoteLock lock = acquired(cluster.connect(), "report");
+        long token = lock.token();
+        CompletableFuture<Long> next = waiter(at(cluster.addresses().getFirst()).lock("report"));
+        Leasehold operator = cluster.connect();
+        for (int old = 0; old < 3; old++) {
+            operator.members().add(old + 3, cluster.reserve());
+            cluster.start(old + 3);
+            operator = at(cluster.addresses().get(old + 2));
+            TestCluster.awaitInSync(operator, 0, old, old + 1, old + 2, old + 3);
+            operator.members().remove(old);
+            assertThat(cluster.node(old).whenEnded()).succeedsWithin(LONG);
+        }
+        assertThat(Await.holdsWithin(BEYOND_A_TERM, next::isDone)).isFalse();
+        lock.unlock();
+        assertThat(next.get()).isGreaterThan(token);
+    }
+
+    @Test
+    @Tag("long")
+    void anUnreplicatedHoldEndsBeforeTheFirstReplicatedOneBegins() throws Exception {
+        TestCluster cluster = own(new TestCluster(root, 3));
+        Leasehold client = cluster.connect();
+        client.members().replicateLocks(false);
+        cluster.stop(2);
+        assertThatIllegalArgumentException().isThrownBy(() -> client.members().replicateLocks(true)).withMessageContaining("[2]");
+        cluster.start(2);
+        TestCluster.awaitInSync(client, 0, 0, 1, 2);
+        RemoteLock lock = acquired(client, "report");
+        assertThat(client.describe("report").orElseThrow().replicas()).isZero();
+        RemoteLock other = at(cluster.addresses().get(1)).lock("report");
+        assertThatIllegalStateException().isThrownBy(other::lock).withMessageContaining("connect to all members");
+        CompletableFuture<Long> next = waiter(cluster.connect().lock("report"));
+        assertThat(Await.holdsWithin(BEYOND_A_TERM, next::isDone)).isFalse();
+
+        client.members().replicateLocks(true);
+        assertThat(tokenOfOneHold(other)).isGreaterThan(lock.token());
+        assertThat(lock.isHeldByCurrentThread()).isFalse();
+        assertThat(next.get()).isGreaterThan(lock.token());
+        assertLost(lock);
+    }
+}
