@@ -18,6 +18,7 @@ import io.leasehold.lease.Placement;
 import io.leasehold.lease.RemoteAddress;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
+import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.Link;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.Leasehold;
@@ -29,6 +30,7 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -111,6 +113,7 @@ final class CrossVersionTest {
             shareArenaAndLock(released, current);
             for (int node = 0; node < size; node++) {
                 int upgraded = node;
+                assertThatThrownBy(() -> replicateLocks(nodes, released, false)).hasMessageContaining("are of 0.2.0");
                 nodes.stop(upgraded);
                 if (size > 2) {
                     // The other two need each other now, whatever their versions.
@@ -126,6 +129,7 @@ final class CrossVersionTest {
                 writeInTurn(released, current);
             }
             shareArenaAndLock(released, current);
+            replicateLocks(nodes, released, awaitsLead);
         }
     }
 
@@ -136,6 +140,21 @@ final class CrossVersionTest {
         current.run(DurableClient.Step.WRITE_ROUND);
         released.run(DurableClient.Step.READ);
         assertThat(current.data().rounds()).isEqualTo(rounds + 2);
+    }
+
+    /// The last step of an upgrade. A client of 0.2.0 can still list the names, and has locks of its own.
+    private static void replicateLocks(Nodes nodes, ReleasedClient released, boolean awaitsHold) throws Exception {
+        EndpointAddress last = nodes.addresses().getLast();
+        try (Leasehold client = Leasehold.connect(last.host() + ":" + last.port())) {
+            client.members().replicateLocks(true);
+            if (awaitsHold) {
+                assertThat(client.lock("replicated").tryLock(1, TimeUnit.MINUTES)).isTrue();
+                assertThat(client.describe("replicated").orElseThrow().replicas()).isEqualTo(nodes.addresses().size());
+            }
+            released.run(DurableClient.Step.LIST);
+            released.run(DurableClient.Step.LOCK);
+            released.run(DurableClient.Step.UNLOCK);
+        }
     }
 
     /// Neither is replicated, so neither outlives an upgrade.

@@ -26,7 +26,7 @@ import java.util.stream.Stream;
 ///
 /// This class and those that it uses also run on 0.2.0, so they may use only its API.
 final class DurableClient implements AutoCloseable {
-    enum Step { WRITE_ROUND, READ, OUTGROW_LOGS, CLAIM, STORE_ARENA, READ_ARENA, LOCK, FIND_LOCKED, UNLOCK }
+    enum Step { WRITE_ROUND, READ, OUTGROW_LOGS, CLAIM, STORE_ARENA, READ_ARENA, LOCK, FIND_LOCKED, UNLOCK, LIST }
 
     private static final int ARENA_WORDS = 1500;
 
@@ -90,6 +90,7 @@ final class DurableClient implements AutoCloseable {
             }
             case STORE_ARENA -> storeArena();
             case READ_ARENA -> assertArenaHolds(client);
+            case LIST -> assertThat(client.list()).isNotEmpty();
             case LOCK -> client.lock("lock").lock();
             case FIND_LOCKED -> assertThat(client.lock("lock").tryLock()).isFalse();
             case UNLOCK -> client.lock("lock").unlock();
