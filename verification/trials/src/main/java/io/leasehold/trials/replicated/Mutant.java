@@ -28,7 +28,11 @@ public enum Mutant {
     /// Ratis does not sync its log.
     NO_LOG_SYNC,
     /// Nobody syncs the directory of the log and the vote before a response.
-    NO_DIRECTORY_SYNC;
+    NO_DIRECTORY_SYNC,
+    /// A leader takes a lock from its holder without waiting for the end of the term.
+    NO_LOCK_TERM,
+    /// All holders of a lock get the same token.
+    NO_NEW_TOKEN;
 
     private static final String MODULE = "io.leasehold.replication.";
 
@@ -41,6 +45,8 @@ public enum Mutant {
             case NO_DEDUPLICATION -> plant(PlantedFault.in(MODULE + "state.Machine.run", "instead", Change.SKIPPED), directory);
             case NO_COMPOSED_APPENDS -> plant(PlantedFault.in(MODULE + "raft.Settings.setLog", "setAppendEntriesComposeEnabled",
                     (code, call) -> code.pop().iconst_0().with(call)), directory);
+            case NO_LOCK_TERM -> plant(PlantedFault.in(MODULE + "raft.LockExpiry.due", "waitNanos", Change.SKIPPED), directory);
+            case NO_NEW_TOKEN -> plant(PlantedFault.in(MODULE + "state.LockTable.grant", "nextToken", Change.SKIPPED_AS_TRUE), directory);
             case NO_LOG_SYNC -> plant(PlantedFault.in("org.apache.ratis.server.raftlog.segmented.BufferedWriteChannel.flush", "force",
                     Change.SKIPPED), directory);
             case NO_DIRECTORY_SYNC -> plant(PlantedFault.in(MODULE + "disk.Watermark.syncNames", "sync", Change.SKIPPED), directory);

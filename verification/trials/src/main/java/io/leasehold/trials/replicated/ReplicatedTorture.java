@@ -36,7 +36,7 @@ public final class ReplicatedTorture {
     /// What to do.
     ///
     /// @param replicas how many nodes there are, each with a replica of every structure
-    /// @param clients how many work on the map; the counter and the queue have two more each
+    /// @param clients how many work on the map; the counter, the queue and the lock have two more each
     /// @param seed chooses the strikes and the operations
     /// @param strikes the kinds to draw from
     public record Plan(int replicas, int rounds, int clients, long seed, Mutant mutant, Set<Strike> strikes) {
@@ -83,7 +83,8 @@ public final class ReplicatedTorture {
 
     private void strike(Nodes nodes) throws IOException, InterruptedException {
         MapWorkload map = new MapWorkload(nodes, plan.clients(), random.split(), report);
-        List<Workload> workloads = List.of(map, new CounterWorkload(nodes, report), new QueueWorkload(nodes, report));
+        List<Workload> workloads = List.of(map, new CounterWorkload(nodes, report), new QueueWorkload(nodes, report),
+                new LockWorkload(nodes, report));
         while (report.rounds < plan.rounds()) {
             int round = report.rounds + 1;
             Strike strike = draw();

@@ -24,6 +24,8 @@ public final class Report {
     long unknown;
     long increments;
     long elements;
+    long holds;
+    long lostHolds;
     @Nullable String failure;
 
     Report(long seed) {
@@ -51,11 +53,12 @@ public final class Report {
                   writes of unknown outcome   %,d
                 counter increments            %,d
                 queue elements                %,d
+                holds of the lock, lost ones  %,d, %,d
                 snapshots seen on disk        %,d
                 full log segments seen        %,d
                 damaged nodes that refused    %,d
                   that started                %,d
-                %s""", rounds, seconds(), seed, kinds, reads, writes, unknown, increments, elements, snapshots.size(), segments.size(),
-                refusals, harmlessDamages, hasPassed() ? "passed" : "FAILED: " + failure);
+                %s""", rounds, seconds(), seed, kinds, reads, writes, unknown, increments, elements, holds, lostHolds,
+                snapshots.size(), segments.size(), refusals, harmlessDamages, hasPassed() ? "passed" : "FAILED: " + failure);
     }
 }

@@ -15,6 +15,9 @@ public enum Strike {
     FOLLOWER_KILLED(Family.PROCESS),
     LEADER_PAUSED(Family.PROCESS),
     FOLLOWER_PAUSED(Family.PROCESS),
+    /// A client that holds a lock is paused for longer than its term.
+    HOLDER_PAUSED(Family.PROCESS),
+    HOLDER_KILLED(Family.PROCESS),
     LEADER_ISOLATED(Family.PROCESS),
     FOLLOWER_ISOLATED(Family.PROCESS),
     /// The leader cannot call the others, but they can call it.
@@ -96,6 +99,7 @@ public enum Strike {
         switch (this) {
             case LEADER_KILLED, FOLLOWER_KILLED -> ProcessFaults.kill(round, this == LEADER_KILLED);
             case LEADER_PAUSED, FOLLOWER_PAUSED -> ProcessFaults.pause(round, this == LEADER_PAUSED);
+            case HOLDER_PAUSED, HOLDER_KILLED -> HolderFaults.strike(round, this == HOLDER_KILLED);
             case LEADER_ISOLATED, FOLLOWER_ISOLATED -> ProcessFaults.partition(round, this == LEADER_ISOLATED, false);
             case LEADER_CUT_ONE_WAY, FOLLOWER_CUT_ONE_WAY -> ProcessFaults.partition(round, this == LEADER_CUT_ONE_WAY, true);
             case LEADER_REPLACED, FOLLOWER_REPLACED -> ProcessFaults.replace(round, this == LEADER_REPLACED);

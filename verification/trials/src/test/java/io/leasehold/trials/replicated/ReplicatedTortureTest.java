@@ -22,7 +22,7 @@ final class ReplicatedTortureTest {
     /// A run ends at the first failure, which is usually in the first round.
     private static final int MUTANT_ROUNDS_MAX = 12;
     /// What the checks say of lost writes, or a node of a log that has gone back. A hang or a fault of the trial does not count.
-    private static final String LOSS = "refuses to start|the counter is|the queue (gave|has)|not linearizable";
+    private static final String LOSS = "refuses to start|the counter is|the queue (gave|has)|the lock has (given|two)|not linearizable";
 
     private static Report run(int rounds, Mutant mutant, Set<Strike> strikes) throws Exception {
         long seed = Long.getLong("leasehold.seed", Tier.QUICK_SEED);
@@ -58,6 +58,13 @@ final class ReplicatedTortureTest {
         Report report = run(MUTANT_ROUNDS_MAX, mutant, Set.of(strike));
         System.err.println(mutant + " " + String.valueOf(report.failure).lines().limit(2).toList());
         assertThat(report.failure).as("%s", report).containsPattern(LOSS);
+    }
+
+    @ParameterizedTest
+    @Tag("long")
+    @CsvSource({"NO_LOCK_TERM, the lock has two holders", "NO_NEW_TOKEN, the lock has given token"})
+    void theFencedResourceExposesAMutant(Mutant mutant, String finding) throws Exception {
+        assertThat(run(MUTANT_ROUNDS_MAX, mutant, Set.of(Strike.LEADER_PAUSED)).failure).contains(finding);
     }
 
     @Test

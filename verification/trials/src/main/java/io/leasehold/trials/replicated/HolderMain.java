@@ -1,0 +1,25 @@
+package io.leasehold.trials.replicated;
+
+import com.google.common.util.concurrent.Uninterruptibles;
+import io.leasehold.structures.Leasehold;
+import io.leasehold.structures.RemoteLock;
+import java.util.logging.LogManager;
+
+/// Takes a lock and prints its token. For each line of its input, it then prints whether it still holds the lock.
+public final class HolderMain {
+    private HolderMain() {
+    }
+
+    /// Takes the addresses of the nodes, and the name of the lock.
+    public static void main(String[] arguments) {
+        LogManager.getLogManager().reset();
+        try (Leasehold client = Leasehold.builder().nodes(arguments[0]).options(Nodes.TCP).connect()) {
+            RemoteLock lock = client.lock(arguments[1]);
+            Uninterruptibles.tryLockUninterruptibly(lock, Nodes.HANG);
+            IO.println(lock.token());
+            while (IO.readln() != null) {
+                IO.println(lock.isHeldByCurrentThread());
+            }
+        }
+    }
+}
