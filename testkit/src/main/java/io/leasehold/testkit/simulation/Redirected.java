@@ -1,12 +1,16 @@
 package io.leasehold.testkit.simulation;
 
 import java.lang.foreign.Arena;
+import java.time.Instant;
+import java.time.InstantSource;
 import org.jspecify.annotations.Nullable;
 
 /// Where calls go that [Rewriter] has taken from the system: to the simulation, if a thread of it makes them.
 ///
 /// The boot loader loads this class, so that the JDK's own classes can call it; it refers to nothing but the JDK.
 public final class Redirected {
+    private static final Instant BEGINNING = Instant.ofEpochSecond(1_800_000_000);
+
     private static volatile @Nullable World world;
 
     /// What a simulation answers.
@@ -53,6 +57,11 @@ public final class Redirected {
     public static long processTime() {
         World now = world;
         return now != null && Thread.currentThread().isVirtual() ? now.processTime() : System.nanoTime();
+    }
+
+    /// In place of [InstantSource#system()]. A process's wall clock lags by as much as its monotonic one is ahead.
+    public static InstantSource wallClock() {
+        return () -> isSimulated() ? BEGINNING.plusNanos(2 * nanoTime() - processTime()) : Instant.now();
     }
 
     /// The number of `thread`, counted from the beginning of the simulation.

@@ -143,7 +143,7 @@ public final class Rewriter implements ClassFileTransformer {
     private static boolean mentionsRedirected(ClassModel model) {
         for (PoolEntry entry : model.constantPool()) {
             if (entry instanceof MemberRefEntry member && (isClock(member) || isThreadId(member) || isArena(member)
-                    || isOwned(member))) {
+                    || isOwned(member) || isWallClock(member))) {
                 return true;
             }
         }
@@ -152,6 +152,10 @@ public final class Rewriter implements ClassFileTransformer {
 
     private static boolean isClock(MemberRefEntry member) {
         return member.name().equalsString("nanoTime") && member.owner().asInternalName().equals("java/lang/System");
+    }
+
+    private static boolean isWallClock(MemberRefEntry member) {
+        return member.name().equalsString("system") && member.owner().asInternalName().equals("java/time/InstantSource");
     }
 
     private static boolean isThreadId(MemberRefEntry member) {
@@ -169,6 +173,7 @@ public final class Rewriter implements ClassFileTransformer {
     private static void redirect(String clock, CodeBuilder code, CodeElement element) {
         switch (element) {
             case InvokeInstruction call when isClock(call.method()) -> code.invokestatic(REDIRECTED, clock, NO_ARGUMENTS_LONG);
+            case InvokeInstruction call when isWallClock(call.method()) -> code.invokestatic(REDIRECTED, "wallClock", call.typeSymbol());
             case InvokeInstruction call when isThreadId(call.method()) ->
                 code.invokestatic(REDIRECTED, "threadId", MethodTypeDesc.of(ConstantDescs.CD_long, THREAD));
             case InvokeInstruction call when isArena(call.method()) ->

@@ -49,6 +49,12 @@ enum Fault {
     A_REMOVAL_MARKS_NOTHING(Scenario.QUEUE, "structures.internal.queue.Removal", "take", "markFirst", SKIPPED_AS_TRUE),
     A_SEGMENT_IS_RETIRED_TWICE(Scenario.QUEUE, "structures.internal.queue.Segments", "recycleFirst", "advance", SKIPPED_AS_TRUE),
 
+    // ---- RemoteLock
+    A_TOKEN_IS_NOT_STORED(Scenario.LOCK, "structures.internal.lock.Tenure", "begin", "compareAndSwap", SKIPPED),
+    A_FREED_LOCK_FORGETS_ITS_TOKEN(Scenario.LOCK, "lease.internal.node.UnusedLocks", "opened", "setFirstWord", SKIPPED),
+    A_LOST_LOCK_IS_NOT_REPORTED(Scenario.LOCK, "structures.internal.lock.Tenure", "lose", "complete", SKIPPED),
+    TWO_CLIENTS_HOLD_A_LOCK(Scenario.LOCK, "lease.internal.node.memory.RangeLocks", "claim", "forEachConflicting", SKIPPED),
+
     // ---- sweeps
     A_SWEEP_FREES_LIVE_BLOCKS(Scenario.SWEEPS, "structures.internal.map.MapSweeper", "sweepSubtable", "markBlocks", SKIPPED),
     A_SWEEP_FREES_WAITING_ELEMENTS(Scenario.SPENT, "structures.internal.queue.QueueSweeper", "mark", "forEachBlockLeft", SKIPPED),

@@ -38,6 +38,9 @@ enum Scenario {
     WORDS("atomics on words that clients share", Conditions.USUAL, 80,
             stage -> new LeaseScenario(stage).playWords(3, 1)),
 
+    /// Holders of a lock are stopped, cut off and killed, and their wall clocks differ by minutes.
+    LOCK("holders of a lock update a resource that checks their tokens", Conditions.USUAL, 15,
+            stage -> new LockScenario(stage).play(3, 1)),
     /// Far too little of everything.
     SCARCITY("a map on a node that has hardly any leases", new Conditions(4 << 20, 24, 0), 40,
             stage -> new MapScenario(stage, small(), 3).play(3, 1)),
