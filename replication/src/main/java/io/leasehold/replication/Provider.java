@@ -240,7 +240,7 @@ final class Provider implements CallProvider {
             guard.checkChange(call.principal(), spec.target(), load);
             int bytes = load.bytes().length;
             return !objects.hasRoomFor(bytes) || quotas.refuses(call.principal(), load, bytes) ? now(new Answer.Full())
-                    : proposer.propose(command, spec, call.request().length);
+                    : ifUpgraded(Objects.requireNonNull(groups.get()), () -> proposer.propose(command, spec, call.request().length));
         }
         return proposer.query((Request.Query) body, spec);
     }

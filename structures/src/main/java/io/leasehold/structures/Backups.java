@@ -24,4 +24,14 @@ public final class Backups {
     public static Map<String, Long> optionsOf(StructureInfo structure) {
         return structure.description.options();
     }
+
+    /// Whether an unreplicated structure is among the names of a cluster, and not those of one node.
+    public static boolean isOfCluster(StructureInfo structure) {
+        return structure.found.isOfCluster();
+    }
+
+    /// The session of the client's cluster, even if it has named only one member; that of its node if it has no cluster.
+    public static Session widestSession(Leasehold client) {
+        return client.opener.cluster().orElse(client.opener).session();
+    }
 }

@@ -1,4 +1,5 @@
 package io.leasehold.tools;
+import io.leasehold.tools.WatchMainTest.Printed;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -270,6 +271,36 @@ final class DumpCommandsTest {
             assertThat(cluster.ok("dump", "--json", file)).isEqualTo("{\"structures\":4,\"items\":6,\"expired\":0}");
             cluster.ok("restore", "--replace", file);
             assertThat(cluster.ok("get", "c") + cluster.ok("scan", "q")).isEqualTo("-7x\ny");
+        }
+    }
+
+    @Tag("long")
+    @Test
+    void aDeadNodeCostsADumpWhatItHeld_andTheDumpSaysSo() {
+        Path file = directory.resolve("rest");
+        MapOptions options = MapOptions.defaults().withGroupsPerSubtable(4).withMaxDepth(5);
+        try (MemoryNode second = MemoryNode.start(NodeOptions.ofMemory(64 << 20).withNode(1));
+                MemoryNode third = MemoryNode.start(NodeOptions.ofMemory(64 << 20).withNode(2))) {
+            String nodes = node.address() + "," + second.address() + "," + third.address();
+            try (Leasehold owner = Leasehold.connect(nodes)) {
+                var map = owner.map("m", Codec.INT, Codec.INT).options(options).partitions(6).open();
+                IntStream.range(0, 600).forEach(key -> map.set(key, -key));
+                IntStream.range(0, 9).forEach(number -> owner.counter("c" + number).open().set(7));
+            }
+            node.close();
+
+            Printed printed = new Shell(nodes).run("dump", file);
+
+            assertThat(printed.code()).as("%s", printed).isEqualTo(7);
+            assertThat(printed.err()).contains("lacks part of the map 'm'");
+            new Shell(second.address()).ok("restore", file);
+            try (Leasehold rest = Leasehold.connect(second.address().toString())) {
+                assertThat(rest.map("m", Codec.INT, Codec.INT).open().size()).isBetween(330, 470);
+                assertThat(Backups.optionsOf(rest.describe("m").orElseThrow())).isEqualTo(Map.of("groupsPerSubtable", 4L, "maxDepth", 8L));
+                assertThat(IntStream.range(0, 9).mapToObj(number -> "c" + number)).allSatisfy(name -> assertThat(rest.describe(name)
+                        .map(_ -> rest.counter(name).open().get()))
+                        .isEqualTo(printed.err().contains("'" + name + "'") ? Optional.empty() : Optional.of(7L)));
+            }
         }
     }
 

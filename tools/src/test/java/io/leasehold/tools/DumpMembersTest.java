@@ -214,6 +214,33 @@ final class DumpMembersTest {
         assertThat(salvage(1, "mixed", "old0", "fresh0").err()).contains("another cluster");
     }
 
+    @Tag("long")
+    @Test
+    void oneMemberLeadsToWhatTheClusterHasWithoutReplicas() {
+        Site site = start("node", 3);
+        site.map("map").partitions(6).open().putAll(ENTRIES);
+        Session cluster = site.client.session();
+        try (Lease lease = cluster.acquireWrite(cluster.openOrCreate("memory", 8).address(), 8, LONG)) {
+            lease.write(0, new byte[] {7});
+        }
+        Shell member = new Shell(site.nodes.get(1).node().address());
+
+        member.ok("dump", root.resolve("dump"));
+        member.ok("restore", "--replace", root.resolve("dump"));
+
+        assertThat(site.client.describe("map").orElseThrow().partitions()).isEqualTo(6);
+        assertThat(Map.copyOf(site.map("map").open())).isEqualTo(ENTRIES);
+        byte[] first = new byte[1];
+        try (Lease lease = cluster.acquireRead(cluster.open("memory").address(), 8, LONG)) {
+            lease.read(0, MemorySegment.ofArray(first));
+        }
+        assertThat(first).containsExactly(7);
+        try (Session own = Session.connect(site.nodes.get(1).node().address(), SessionOptions.defaults())) {
+            own.openOrCreate("memory", 8);
+        }
+        member.fails(7, "lacks the cluster's memory 'memory'", "dump", root.resolve("hidden"));
+    }
+
     /// No damage may pass for a whole dump with other contents.
     @Tag("long")
     @Test

@@ -46,7 +46,7 @@ public final class ClientSource implements Dumper.Source {
 
     @Override
     public void writeTo(Consumer<Item> out, Path scratch) throws IOException {
-        List<StructureInfo> found = names.isEmpty() ? all() : names.stream().distinct().flatMap(name -> named(name, out)).toList();
+        List<StructureInfo> found = names.isEmpty() ? all(out) : names.stream().distinct().flatMap(name -> named(name, out)).toList();
         found.stream().filter(info -> info.type().equals(UNREACHABLE))
                 .forEach(info -> out.accept(Item.Gap.of(info.name(), "'" + info.name() + "'", "its node does not respond")));
         List<Item.Structure> structures = found.stream().flatMap(info -> Types.of(info).stream()).distinct().toList();
@@ -59,7 +59,7 @@ public final class ClientSource implements Dumper.Source {
         structures.stream().filter(one -> one.replicas() == 0).forEach(structure -> scan(structure, out));
     }
 
-    private List<StructureInfo> all() {
+    private List<StructureInfo> all(Consumer<Item> out) {
         List<StructureInfo> all;
         try {
             all = client.list();
@@ -68,14 +68,24 @@ public final class ClientSource implements Dumper.Source {
         }
         all.stream().filter(info -> info.type().equals("other")).forEach(info -> job.progress().warn("leaves out '" + info.name()
                 + "', which is no structure; if it is part of a cluster's, give all nodes of the cluster"));
-        return all;
+        Set<List<Object>> own = all.stream().filter(info -> info.replicas() == 0 && !Backups.isOfCluster(info))
+                .map(ClientSource::keyOf).collect(Collectors.toSet());
+        Predicate<StructureInfo> isHidden = info -> Backups.isOfCluster(info) && Types.of(info).isPresent() && own.contains(keyOf(info));
+        all.stream().filter(isHidden).forEach(info -> out.accept(Item.Gap.of("", "the cluster's " + info,
+                "this member has a structure of its own by that name; give several members to dump the cluster's")));
+        return all.stream().filter(isHidden.negate()).toList();
+    }
+
+    /// Memory and locks have names of their own.
+    private static List<Object> keyOf(StructureInfo info) {
+        return List.of(info.name(), info.kind() == StructureInfo.Kind.MEMORY, info.kind() == StructureInfo.Kind.LOCK);
     }
 
     /// A structure with its parts.
     private Stream<StructureInfo> named(String name, Consumer<Item> out) {
         try {
             StructureInfo info = require(name);
-            Preconditions.checkArgument(info.parts().isEmpty() || !client.session().isOfCluster(),
+            Preconditions.checkArgument(info.parts().isEmpty() || !Backups.isOfCluster(info),
                     "a dump cannot hold the %s, whose parts lie on the single nodes of a cluster", info);
             return Stream.concat(Stream.of(info), info.parts().stream().map(this::require));
         } catch (NodeUnavailableException e) {

@@ -182,7 +182,8 @@ public final class Restorer {
     /// Destroying a whole arena would also free those of its parts that this restore has made already.
     private void destroy(StructureInfo rival) {
         if (rival.kind() == Kind.MEMORY && rival.replicas() == 0) {
-            client.session().successor(Contents.LOAD_TIMEOUT).freeNamed(rival.name());
+            Session home = Backups.isOfCluster(rival) ? Backups.widestSession(client) : client.session();
+            home.successor(Contents.LOAD_TIMEOUT).freeNamed(rival.name());
         } else {
             client.destroy(rival);
         }

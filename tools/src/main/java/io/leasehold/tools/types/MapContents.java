@@ -58,7 +58,7 @@ final class MapContents implements Contents {
         if (replicas > 0) {
             builder.replicas(replicas).partitions(structure.partitions());
         } else if (structure.replicas() == 0 && structure.partitions() > 1) {
-            if (job.client().session().isOfCluster()) {
+            if (Backups.widestSession(job.client()).isOfCluster()) {
                 builder.partitions(structure.partitions());
             } else {
                 // The limit was that of each partition.

@@ -18,6 +18,8 @@ import org.jspecify.annotations.Nullable;
 /// Reads and writes named memory a piece at a time, whether it is replicated or not.
 final class Pieces {
     static final int BYTES = 1 << 20;
+    /// The option that marks memory among a cluster's names, which the session with one member does not reach.
+    static final String OF_CLUSTER = "ofCluster";
     private static final Duration TERM = Duration.ofSeconds(5);
 
     private final Session session;
@@ -25,10 +27,10 @@ final class Pieces {
     private final @Nullable ReplicatedMemory replicated;
 
     /// Opens the memory, or creates it.
-    Pieces(Leasehold client, String name, long lengthBytes, int replicas) {
-        session = client.session().successor(TERM);
-        plain = replicas == 0 ? session.openOrCreate(name, lengthBytes) : null;
-        replicated = replicas == 0 ? null : client.memory(name, lengthBytes).replicas(replicas).open();
+    Pieces(Leasehold client, Item.Structure memory, int replicas) {
+        session = (memory.options().containsKey(OF_CLUSTER) ? Backups.widestSession(client) : client.session()).successor(TERM);
+        plain = replicas == 0 ? session.openOrCreate(memory.name(), memory.capacity()) : null;
+        replicated = replicas == 0 ? null : client.memory(memory.name(), memory.capacity()).replicas(replicas).open();
     }
 
     private Lease lease(long offset, int length, AccessRight right) {

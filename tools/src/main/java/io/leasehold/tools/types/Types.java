@@ -26,7 +26,8 @@ public final class Types {
     /// The structure as a dump holds it, if one can. An arena counts as its named memory.
     public static Optional<Item.Structure> of(StructureInfo info) {
         return named(info.type()).or(() -> named(info.kind().toString())).map(contents -> new Item.Structure(contents, info.name(),
-                info.codecs(), info.capacity(), info.visibility(), info.replicas(), info.partitions(), Backups.optionsOf(info)));
+                info.codecs(), info.capacity(), info.visibility(), info.replicas(), info.partitions(),
+                contents.equals(MEMORY) && Backups.isOfCluster(info) ? Map.of(Pieces.OF_CLUSTER, 1L) : Backups.optionsOf(info)));
     }
 
     /// As [#of(StructureInfo)], for a name in a catalogue.
