@@ -4,6 +4,8 @@ import static io.leasehold.checks.Nodes.Version.CURRENT;
 import static io.leasehold.checks.Nodes.Version.V0_1_0;
 import static io.leasehold.checks.Nodes.Version.V0_2_0;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
@@ -21,6 +23,7 @@ import io.leasehold.lease.SessionOptions;
 import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.Link;
 import io.leasehold.structures.Codec;
+import io.leasehold.structures.GroupMoves;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.RemoteHashMap;
 import io.leasehold.testkit.Await;
@@ -40,6 +43,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
+
 
 /// Runs a released and a current client together, on released and on current nodes.
 // An interrupt does not end a read from a child process, so the timeout needs a thread of its own.
@@ -102,6 +106,32 @@ final class CrossVersionTest {
     @Timeout(value = 900, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
     void anUpgradedNodeCatchesUpFromSnapshots_andLeads(Link link, int size, @TempDir Path directory) throws Exception {
         upgrade(directory, link, size, true);
+    }
+
+    @Test
+    @Tag("long")
+    void groupsMoveOnlyOnceAllMembersAreUpgraded(@TempDir Path directory) throws Exception {
+        try (Nodes nodes = Nodes.startDurable(List.of(CURRENT, CURRENT, V0_2_0), directory);
+                DurableClient current = new DurableClient(Link.TCP, nodes.addresses());
+                Leasehold client = Leasehold.connect(nodes.addresses().getFirst().toString())) {
+            GroupMoves moves = GroupMoves.of(client, DurableData.TIMEOUT, _ -> { });
+            assertThatIllegalStateException().isThrownBy(moves::rebalance).withMessageContaining("0.2.0");
+            current.run(DurableClient.Step.WRITE_ROUND);
+            current.awaitInSync();
+
+            nodes.stop(2);
+            assertThatIllegalStateException().isThrownBy(() -> moves.drain(2)).withMessageContaining("the nodes [2] run 0.2.0");
+            assertThatIllegalArgumentException().isThrownBy(() -> moves.move(1, List.of(2, 1, 0))).withMessageContaining("0.2.0");
+            client.counter("chosen").timeout(DurableData.TIMEOUT).replicasOn(0, 1, 2).open().set(1);
+            nodes.restart(2, V0_2_0);
+            current.awaitInSync();
+
+            nodes.stop(2);
+            nodes.restart(2, CURRENT);
+            current.awaitInSync();
+            moves.move(1, List.of(2, 1, 0));
+            current.run(DurableClient.Step.READ);
+        }
     }
 
     /// Both clients work with nodes of 0.2.0, then with each mixture, and then with current nodes on the same directories.
