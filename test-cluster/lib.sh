@@ -276,11 +276,25 @@ start_node() {
   class_path=$(give_programs "$host" "$(program_class_path)")
   read -r -a options <<<"$(<"$state/node-options")"
   read -r -a java_options <<<"${LEASEHOLD_JAVA_OPTS:-}"
+  if [[ -e "$state/hosts/$host/members" ]]; then
+    options+=(--data "$(host_dir "$host")/data" --members "$(<"$state/hosts/$host/members")")
+    # The protobuf inside Ratis uses Unsafe.
+    java_options+=(--sun-misc-unsafe-memory-access=allow)
+  fi
   put_conf "$host"
   printf '%s\n' "$class_path" >"$state/hosts/$host/class-path"
   on_host "$host" start node java ${java_options[@]+"${java_options[@]}"} -cp "$class_path" io.leasehold.lease.NodeMain \
-    --node "${host#node}" --host "$(host_field "$host" 2)" --conf "$(host_dir "$host")/memcached.conf" "${options[@]}"
+    --node "${host#node}" --host "$(host_field "$host" 2)" --port "$(node_port "$host")" \
+    --conf "$(host_dir "$host")/memcached.conf" "${options[@]}"
   await_service "$host" node.log node_serves "$host"
+}
+
+# node_port HOST: 0 for any. Durable members have to know each other's beforehand, and may share a machine.
+node_port() {
+  local port
+  port=$(<"$state/node-port")
+  if [[ -e "$state/hosts/$1/members" ]]; then port=$((port + ${1#node})); fi
+  printf '%s\n' "$port"
 }
 
 # await_service HOST LOG COMMAND...: waits until the command says that a host serves; if it does not, shows its log and fails.

@@ -212,6 +212,25 @@ test_namespaces() {
   expect 0 "down.sh leaves nothing" leaves_nothing
 }
 
+# command_line WORD...: on client1 of a durable cluster.
+command_line() { script on client1 "$root/bin/leasehold" "$@" --node "$(<"$cluster_dir/state/$name/hosts/node0/members")"; }
+
+# outlives_its_members: what was replicated is there after all members were killed.
+outlives_its_members() {
+  local host
+  command_line put --replicas 3 map key value || return 1
+  for host in node0 node1 node2; do script kill "$host"; done
+  for host in node0 node1 node2; do script start "$host"; done
+  command_line get map key | grep -x value
+}
+
+test_durable() {
+  name=selftest-durable-$$
+  expect 0 "durable members come up" script up --durable --clients 1
+  expect 0 "and keep their data through a kill" outlives_its_members
+  expect 0 "down.sh leaves nothing" leaves_nothing
+}
+
 # sshd_on MACHINE: an sshd for the key of this test alone.
 sshd_on() {
   on_machine "$1" bash -c "mount -t tmpfs tmpfs /run && mkdir /run/sshd && exec $(sshd_path) -D -e -p $ssh_port -h $work/host-key \
@@ -305,6 +324,7 @@ main() {
   test_loopback
   if [[ -z "$only_loopback" ]]; then
     test_namespaces
+    test_durable
     test_ssh
   fi
   if ((failed > 0)); then

@@ -10,7 +10,8 @@ usage() {
 Usage: start.sh [--name NAME] HOST
 
 Starts a host again that kill.sh has killed: a node with empty memory and the same number and address, memcached without
-what was in it, a client with nothing.
+what was in it, a client with nothing. A durable node still has its data directory. This also starts a spare of up.sh; in a
+durable cluster, admit it by `leasehold members add` first.
 
   --name NAME  of the cluster (leasehold)
 USAGE

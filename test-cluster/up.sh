@@ -15,6 +15,8 @@ the next, and returns when all of them serve. Then run.sh runs programs on the c
 
   --nodes N      memory nodes, 1 to 64 (3)
   --clients N    hosts to run programs on, 1 to 64 (2)
+  --spares N     further node hosts, 1 to 64, which stay down until start.sh starts them
+  --durable      the nodes are the members of a durable cluster, and keep their data directories until down.sh
   --memory SIZE  memory of each node (256m)
   --loopback     all of them on this machine's loopback address, each with ports of its own. Without it, each host is a
                  set of Linux namespaces with an address of its own, on a private bridge; that needs root
@@ -24,12 +26,13 @@ the next, and returns when all of them serve. Then run.sh runs programs on the c
                      node0      10.0.0.2
                      client1    10.0.0.3  me@build-machine
                  A host needs bash, a JDK 25, tar, and memcached where that is to run. One machine may be several hosts
-  --port PORT    where nodes listen, for hosts behind a firewall (any free port)
+  --port PORT    where nodes listen, for hosts behind a firewall (any free port). A durable node adds its number (7471)
   --name NAME    of the cluster, for several at a time (leasehold)
 USAGE
 }
 
-nodes=3 clients=2 memory=256m port=0 hosts_file='' kind=netns
+nodes=3 clients=2 memory=256m port=0 hosts_file='' kind=netns spares=0 durable=''
+durable_port=7471
 hosts_max=64
 network=10.78.0
 loopback_ports=(21211 21999)
@@ -38,7 +41,7 @@ parse() {
   local cluster=$default_name sized=''
   while (($# > 0)); do
     case $1 in
-      --nodes | --clients)
+      --nodes | --clients | --spares)
         want_value "$1" $#
         if ! is_count "$2" || (($2 > hosts_max)); then refuse "$1 wants a number from 1 to $hosts_max, not '$2'"; fi
         printf -v "${1#--}" '%s' "$2"
@@ -61,6 +64,7 @@ parse() {
         kind=ssh
         shift
         ;;
+      --durable) durable=1 ;;
       --loopback) kind=loopback ;;
       -h | --help)
         usage
@@ -80,7 +84,11 @@ parse() {
     [[ "$kind" = ssh ]] || refuse "--hosts and --loopback both say where the hosts are; leave one out"
     [[ -z "$sized" ]] || refuse "--hosts says how many there are; leave $sized out"
   fi
-  if [[ "$kind" = loopback ]] && ((port > 0)); then refuse "nodes on one address cannot share a port; leave --port out"; fi
+  if [[ -n "$durable" ]]; then
+    if ((port == 0)); then port=$durable_port; fi
+  elif [[ "$kind" = loopback ]] && ((port > 0)); then
+    refuse "nodes on one address cannot share a port; leave --port out"
+  fi
 }
 
 # plan_hosts: prints the lines of state/NAME/host-list.
@@ -90,7 +98,7 @@ plan_hosts() {
     read_hosts
     return
   fi
-  for i in memcached $(seq -f 'node%g' 0 $((nodes - 1))) $(seq -f 'client%g' "$clients"); do
+  for i in memcached $(seq -f 'node%g' 0 $((nodes + spares - 1))) $(seq -f 'client%g' "$clients"); do
     last=$((last + 1))
     if [[ "$kind" = netns ]]; then address=$network.$last; fi
     printf '%s %s\n' "$i" "$address"
@@ -165,6 +173,25 @@ choose_port() {
   fail "no port from ${loopback_ports[0]} to ${loopback_ports[1]} is free for memcached"
 }
 
+# plan_members: writes, for each node, the members that it is told of: the founders, and a spare those up to itself.
+plan_members() {
+  local count told number address addresses=()
+  count=$(hosts_of node | wc -l)
+  ((port + count <= 65536)) || fail "--port $port leaves no room for $count durable nodes"
+  for ((number = 0; number < count; number++)); do
+    address=$(host_field "node$number" 2)
+    [[ -n "$address" ]] || fail "the members of a durable cluster are numbered without gaps, and there is no node$number"
+    if [[ "$address" = *:* ]]; then address="[$address]"; fi
+    addresses+=("$address:$((port + number))")
+  done
+  for ((number = 0; number < count; number++)); do
+    told=$((number < count - spares ? count - spares : number + 1))
+    (IFS=,; printf '%s\n' "${addresses[*]:0:told}") >"$state/hosts/node$number/members"
+  done
+}
+
+is_spare() { [[ "$1" = node* ]] && ((spares > 0 && ${1#node} >= nodes)); }
+
 # take_back: what a failed start has made.
 take_back() {
   local code=$?
@@ -193,16 +220,23 @@ main() {
   printf '%s\n' "$kind" >"$state/kind"
   printf '%s\n' "$hosts" >"$state/host-list"
   printf '127.0.0.1 localhost\n%s\n' "$(awk '{ print $2, $1 }' <<<"$hosts")" >"$state/etc-hosts"
-  printf '%s\n' "--memory $memory --port $port" >"$state/node-options"
+  printf '%s\n' "--memory $memory" >"$state/node-options"
+  printf '%s\n' "$port" >"$state/node-port"
   printf '%s\n' "$(host_field memcached 2)" "$(choose_port)" >"$conf"
   if [[ "$kind" = netns ]]; then make_switch; fi
   for host in $(host_names); do make_host "$host"; done
+  if [[ -n "$durable" ]]; then plan_members; fi
   for host in $(host_names); do
+    if is_spare "$host"; then
+      end_programs "$host"
+      touch "$state/hosts/$host/killed"
+      continue
+    fi
     start_role "$host"
     say "$host at $(host_field "$host" 2)"
   done
   trap - EXIT
-  say "the cluster '$name' is up: $(hosts_of node | wc -l) nodes, $(hosts_of client | wc -l) clients; down.sh takes it away"
+  say "the cluster '$name' is up: $(($(hosts_of node | wc -l) - spares)) nodes, $(hosts_of client | wc -l) clients; down.sh takes it away"
 }
 
 main "$@"

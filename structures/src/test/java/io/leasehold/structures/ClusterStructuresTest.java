@@ -187,6 +187,8 @@ final class ClusterStructuresTest {
             for (Link link : List.of(Link.LOCAL, Link.TCP, Link.TCP)) {
                 crew.join(Session.connect(cluster, SessionOptions.defaults().withDevice(DeviceOptions.soft().withLinks(link))));
             }
+            Session ballast = session();
+            Deployment.fillHalf(ballast, ballast.openHeap(HammerClient.QUEUE_NAME).root().node());
             crew.work(4, 500, HammerClient.after(Duration.ofSeconds(Long.getLong("leasehold.cluster.seconds", Tier.of(1, 5)))));
             crew.check(200);
         }

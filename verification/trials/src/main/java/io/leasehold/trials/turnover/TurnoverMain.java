@@ -1,0 +1,97 @@
+package io.leasehold.trials.turnover;
+
+import com.google.common.base.Splitter;
+import com.google.common.base.Verify;
+import io.leasehold.structures.Codec;
+import io.leasehold.structures.Leasehold;
+import io.leasehold.structures.MapBuilder;
+import io.leasehold.structures.Members;
+import io.leasehold.structures.RemoteHashMap;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+
+/// Keeps a cluster under load while `test-cluster/turnover.sh` replaces its nodes. No node fails, so no operation may.
+///
+/// The arguments are the addresses of the first nodes, and `--durable` if they are. It answers each line of its input with one line:
+/// `progress` when all threads have worked on, and `verify ADDRESSES` when it has stopped them and found everything as it should be. Only
+/// the new client of that check gets those addresses.
+public final class TurnoverMain {
+    private static final String VERIFY = "verify ";
+    private static final int THREADS = 4;
+    private static final int KEYS_PER_THREAD = 10_000;
+    private static final int IDLE_KEYS = 2_000;
+    private static final int REPLICAS = 3;
+    private static final int PARTITIONS = 15;
+    private static final double DEVIATION_MAX = 0.25;
+
+    private final boolean isDurable;
+    private final RemoteHashMap<Integer, String> busy;
+    /// Of another map, since a client's handles of one map share what they know.
+    private final RemoteHashMap<Integer, String> idle;
+    private final List<MapLedger> busyLedgers = new ArrayList<>();
+    private final List<MapLedger> idleLedgers;
+    private final Optional<SequenceLedger> sequence;
+    private final List<Pacer> pacers = new ArrayList<>();
+
+    private TurnoverMain(Leasehold client, boolean isDurable, SplittableRandom random) {
+        this.isDurable = isDurable;
+        busy = open(client, "busy");
+        idle = open(client, "idle");
+        idleLedgers = List.of(new MapLedger(idle, 0, IDLE_KEYS, random.split()));
+        for (int i = 0; i < THREADS; i++) {
+            busyLedgers.add(new MapLedger(busy, i * KEYS_PER_THREAD, KEYS_PER_THREAD, random.split()));
+        }
+        sequence = isDurable ? Optional.of(new SequenceLedger(client, REPLICAS)) : Optional.empty();
+        busyLedgers.forEach(ledger -> pacers.add(new Pacer(ledger::step)));
+        sequence.ifPresent(ledger -> pacers.add(new Pacer(ledger::step)));
+    }
+
+    /// Ends with an exception unless the trial holds.
+    public static void main(String[] arguments) {
+        try (Leasehold client = Leasehold.connect(arguments[0])) {
+            TurnoverMain trial = new TurnoverMain(client, List.of(arguments).contains("--durable"), new SplittableRandom());
+            for (String line = IO.readln(); line != null; line = IO.readln()) {
+                IO.println(line.startsWith(VERIFY) ? trial.verify(line.substring(VERIFY.length())) : Pacer.awaitProgress(trial.pacers));
+            }
+        }
+    }
+
+    private RemoteHashMap<Integer, String> open(Leasehold client, String name) {
+        MapBuilder<Integer, String> builder = client.map(name, Codec.INT, Codec.UTF_8);
+        return (isDurable ? builder.replicas(REPLICAS).partitions(PARTITIONS) : builder).open();
+    }
+
+    private String verify(String addresses) {
+        pacers.forEach(Pacer::stop);
+        MapLedger.verifyAll(busy, busyLedgers);
+        MapLedger.verifyAll(idle, idleLedgers);
+        try (Leasehold newcomer = Leasehold.connect(addresses)) {
+            MapLedger.verifyAll(open(newcomer, "busy"), busyLedgers);
+            MapLedger.verifyAll(open(newcomer, "idle"), idleLedgers);
+            sequence.ifPresent(ledger -> ledger.verifyThrough(newcomer));
+
+            Map<Integer, Long> loads = loads(newcomer);
+            double mean = loads.values().stream().mapToLong(Long::longValue).average().orElseThrow();
+            Verify.verify(loads.size() == Splitter.on(',').splitToList(addresses).size(), "the cluster has the nodes %s", loads.keySet());
+            Verify.verify(mean > 0 && loads.values().stream().allMatch(bytes -> Math.abs(bytes - mean) <= DEVIATION_MAX * mean),
+                    "a node is more than a quarter from the mean; bytes by node: %s", loads);
+            return "nothing is lost; bytes by node: " + loads;
+        }
+    }
+
+    private Map<Integer, Long> loads(Leasehold client) {
+        Map<Integer, Long> loads = new TreeMap<>();
+        if (isDurable) {
+            for (Members.Member member : client.members().list()) {
+                loads.put(member.node(), member.replicas().stream().mapToLong(Members.Replica::storedBytes).sum());
+            }
+        } else {
+            client.session().usage().forEach(usage -> loads.put(usage.node(), usage.heapBytes()));
+        }
+        return loads;
+    }
+}
