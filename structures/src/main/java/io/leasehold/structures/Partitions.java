@@ -43,6 +43,11 @@ public final class Partitions {
         balancer.balance();
     }
 
+    /// Moves one partition, whatever that does to the balance. It does nothing if there is no such map.
+    public void move(String map, int partition, int node) {
+        new Balancer(opener, progress).place(map, partition, node);
+    }
+
     /// Moves all partitions away from a node, and has clients forget it.
     ///
     /// @param discard whether to give up what cannot move, or all that the node holds if it is down

@@ -2,15 +2,18 @@ package io.leasehold.simulation;
 
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.Leasehold;
+import io.leasehold.structures.MapBuilder;
 import io.leasehold.structures.MapOptions;
 import io.leasehold.structures.RemoteHashMap;
 import io.leasehold.testkit.history.Linearizability;
 import io.leasehold.testkit.history.Operation.Kind;
 import io.leasehold.testkit.history.Specification;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /// Clients that fight over few keys of a map; each key is linearizable, whatever befalls them.
 final class MapScenario {
+    static final String NAME = "map";
     private static final long NONE = Client.NONE;
 
     private final Stage stage;
@@ -19,6 +22,7 @@ final class MapScenario {
     private Codec<Long> values = Codec.LONG;
     private boolean isSwept;
     private boolean isCalled;
+    private UnaryOperator<MapBuilder<String, Long>> layout = UnaryOperator.identity();
 
     MapScenario(Stage stage, MapOptions options, int keys) {
         this.stage = stage;
@@ -52,15 +56,25 @@ final class MapScenario {
         return this;
     }
 
+    MapScenario partitioned(int partitions) {
+        layout = builder -> builder.partitions(partitions);
+        return this;
+    }
+
     void play(int clients, int deathsMax) {
         for (int i = 0; i < clients; i++) {
             stage.play(stage.client("client"), client -> {
                 if (isSwept) {
                     Upkeep.stir(stage, client);
                 }
-                one(client, map(client));
+                one(client);
             });
         }
+        finish(deathsMax);
+    }
+
+    /// Strikes the clients until they are done, and checks what they were told.
+    void finish(int deathsMax) {
         new Misfortunes(stage, deathsMax).happen();
         stage.awaitClients();
         audit();
@@ -80,11 +94,19 @@ final class MapScenario {
     }
 
     private RemoteHashMap<String, Long> map(Client client) {
-        return client.opened(session -> Leasehold.on(session).map("map", Codec.UTF_8, values).options(options)
+        return client.opened(session -> layout.apply(Leasehold.on(session).map(NAME, Codec.UTF_8, values)).options(options)
                 .path(client.path(isCalled)).open());
     }
 
-    private void one(Client client, RemoteHashMap<String, Long> map) {
+    void put(Client client) {
+        RemoteHashMap<String, Long> map = map(client);
+        String key = "key " + client.chance.nextInt(keys);
+        long value = client.newValue();
+        client.does(Kind.PUT, key, value, NONE, () -> orNone(map.put(key, value)));
+    }
+
+    void one(Client client) {
+        RemoteHashMap<String, Long> map = map(client);
         String key = "key " + client.chance.nextInt(keys);
         long value = client.newValue();
         switch (client.chance.nextInt(8)) {

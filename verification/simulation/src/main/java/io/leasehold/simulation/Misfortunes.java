@@ -42,7 +42,7 @@ final class Misfortunes {
             Client victim = living.get(chance.nextInt(living.size()));
             switch (kind == 3 ? chance.nextInt(3) : kind) {
                 case 0 -> pause(victim);
-                case 1 -> victim.device.cut(chance.nextInt(4));
+                case 1 -> victim.device.cut(chance.nextInt(4 * stage.nodes().size()));
                 default -> {
                     if (deaths < deathsMax && living.size() > 1) {
                         deaths++;

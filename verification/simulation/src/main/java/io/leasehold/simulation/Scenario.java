@@ -68,7 +68,10 @@ enum Scenario {
             stage -> new MapScenario(stage, small(), 60).called().swept().grown(60).play(3, 1)),
     /// The resident engine recycles segments whose runs a sweep has shortened.
     RECYCLED("a queue is swept under called and one-sided clients", new Conditions(2 << 20, 512, 0.01), 120,
-            stage -> new QueueScenario(stage, small(QueueOptions.unbounded()).withSlotsPerSegment(16)).called().swept().play(3, 1));
+            stage -> new QueueScenario(stage, small(QueueOptions.unbounded()).withSlotsPerSegment(16)).called().swept().play(3, 1)),
+    /// Three nodes, and rivals both in creating the map and in moving it.
+    MOVES("the partitions of a map move under called and one-sided clients", new Conditions(8 << 20, 512, 0.003), 240,
+            stage -> new MoveScenario(stage, small()).play(3, 2));
 
     final String about;
     final Conditions conditions;

@@ -2,6 +2,7 @@ package io.leasehold.simulation;
 
 import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.AccessRight;
+import io.leasehold.lease.Cluster;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NodeCounts;
@@ -25,6 +26,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /// What a scenario plays on: a memory node, clients, what befalls them, and the history of what they did. All follows from the seed.
 final class Stage {
@@ -45,6 +47,8 @@ final class Stage {
     private final long operationsMax;
     private final History history;
     private final List<Client> clients = new ArrayList<>();
+    /// The other nodes of a cluster.
+    private final List<Peer> peers = new ArrayList<>();
     private final Conditions conditions;
     private final NodeOptions options;
     /// Nine seeds in ten have two to four server threads.
@@ -53,6 +57,9 @@ final class Stage {
     private MemoryNode node;
     private long operations;
     private int runs = 1;
+
+    private record Peer(SimulatedDevice device, MemoryNode node) {
+    }
 
     private record Policy(boolean isConcurrent) implements AccessPolicy {
         @Override
@@ -75,14 +82,27 @@ final class Stage {
         Hostility hostility = conditions.hostility(chance);
         SimulatedProcess process = simulation.process("node", chance.nextLong(1_000_000_000), 0);
         device = SimulatedDevice.open(simulation, process, conditions.leasesMax() + WINDOWS_SPARE, hostility);
-        node = started(process);
+        node = started(device, 0);
     }
 
-    private MemoryNode started(SimulatedProcess process) {
+    private MemoryNode started(SimulatedDevice on, int number) {
         MemoryNode[] made = new MemoryNode[1];
-        process.start("start", () -> made[0] = MemoryNode.start(device, options, settings));
+        on.owner().start("start", () -> made[0] = MemoryNode.start(on, options.withNode(number), settings));
         await("the node to start", () -> made[0] != null);
         return made[0];
+    }
+
+    /// Starts another node. Sessions that begin from now on are the cluster's.
+    void addNode() {
+        int number = peers.size() + 1;
+        SimulatedProcess process = simulation.process("node " + number, chance.nextLong(1_000_000_000), 0);
+        SimulatedDevice own = SimulatedDevice.open(simulation, process, conditions.leasesMax() + WINDOWS_SPARE,
+                conditions.hostility(chance));
+        peers.add(new Peer(own, started(own, number)));
+    }
+
+    List<MemoryNode> nodes() {
+        return Stream.concat(Stream.of(node), peers.stream().map(Peer::node)).toList();
     }
 
     Simulation simulation() {
@@ -163,13 +183,15 @@ final class Stage {
         runs++;
         SimulatedProcess process = simulation.process("node run " + runs, chance.nextLong(1_000_000_000), 0);
         device = SimulatedDevice.open(simulation, process, conditions.leasesMax() + WINDOWS_SPARE, conditions.hostility(chance));
-        node = started(process);
+        node = started(device, 0);
         former.close();
     }
 
     Session connect(Client client) {
-        return Session.connect(client.device, node.address(), new SessionOptions(DeviceOptions.soft(), client.process.name(), 1, 16,
-                1 << 16, REQUEST_TIMEOUT, REQUEST_TIMEOUT, 2 * DRIFT_MAX, SessionOptions.defaults().clock()));
+        SessionOptions own = new SessionOptions(DeviceOptions.soft(), client.process.name(), 1, 16,
+                1 << 16, REQUEST_TIMEOUT, REQUEST_TIMEOUT, 2 * DRIFT_MAX, SessionOptions.defaults().clock());
+        return peers.isEmpty() ? Session.connect(client.device, node.address(), own)
+                : Session.connect(client.device, Cluster.of(nodes().stream().map(MemoryNode::address).toList()), own);
     }
 
     /// Waits in virtual time.
@@ -215,13 +237,18 @@ final class Stage {
                 await(client.process + " to end", () -> closed[0]);
             }
         }
-        await("the sessions of the dead to end", () -> node.counts().sessions() == 0);
-        NodeCounts left = node.counts();
+        nodes().forEach(this::closeEmpty);
+        device.close();
+        peers.forEach(peer -> peer.device.close());
+        clients.stream().filter(client -> client.process.isDead()).forEach(client -> client.device.close());
+    }
+
+    private void closeEmpty(MemoryNode one) {
+        await("the sessions of the dead to end", () -> one.counts().sessions() == 0);
+        NodeCounts left = one.counts();
         if (left.leases() + left.keysInUse() + left.wordsInUse() + left.lockedRanges() != 0 || left.sessionBytes() != 0) {
             throw new AssertionError("left behind: " + left);
         }
-        node.close();
-        device.close();
-        clients.stream().filter(client -> client.process.isDead()).forEach(client -> client.device.close());
+        one.close();
     }
 }

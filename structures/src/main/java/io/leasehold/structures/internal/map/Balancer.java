@@ -1,5 +1,6 @@
 package io.leasehold.structures.internal.map;
 
+import com.google.common.collect.Lists;
 import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.LeaseConflictException;
@@ -126,6 +127,15 @@ public final class Balancer {
 
     private static long count(List<PartitionMover> some, int node) {
         return some.stream().flatMap(map -> map.table().cells().stream()).filter(cell -> cell.node() == node).count();
+    }
+
+    /// Moves one partition to a node, unless it is there.
+    public void place(String name, int index, int node) {
+        forEachMap(map -> {
+            if (map.table().name().equals(name) && map.table().cell(index).node() != node) {
+                move(map, map.table().cell(index), Lists.newArrayList(node));
+            }
+        });
     }
 
     /// Moves all partitions away from a node that takes no new ones.
