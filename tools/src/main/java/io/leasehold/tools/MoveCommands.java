@@ -3,6 +3,7 @@ package io.leasehold.tools;
 import com.google.common.base.Preconditions;
 import io.leasehold.structures.GroupMoves;
 import io.leasehold.structures.Leasehold;
+import io.leasehold.structures.Partitions;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
@@ -40,6 +41,7 @@ final class MoveCommands {
         return io.run(client -> {
             Optional<GroupMoves> groups = wait.groups(client, io);
             groups.ifPresent(GroupMoves::checkRebalance);
+            Partitions.of(client, progress(io)).rebalance();
             groups.ifPresent(GroupMoves::rebalance);
             return ExitStatus.OK;
         });
@@ -47,11 +49,14 @@ final class MoveCommands {
 
     @Command(name = "drain", mixinStandardHelpOptions = true,
             description = {"Moves all that a node holds to the others, and takes it out of the cluster.", REPEATABLE})
-    static int drain(@Mixin Client io, @Mixin Wait wait, @Parameters(paramLabel = "N", description = "the number of the node") int node)
-            throws IOException, InterruptedException {
+    static int drain(@Mixin Client io, @Mixin Wait wait, @Parameters(paramLabel = "N", description = "the number of the node") int node,
+            @Option(names = "--discard", description = "gives up what cannot move, or all unreplicated data of a node that is down")
+            boolean discard) throws IOException, InterruptedException {
         return io.run(client -> {
             Optional<GroupMoves> groups = wait.groups(client, io);
             groups.ifPresent(moves -> moves.checkDrain(node));
+            // A durable member stops when its groups have left, so they go last.
+            Partitions.of(client, progress(io)).drain(node, discard);
             groups.ifPresent(moves -> moves.drain(node));
             return ExitStatus.OK;
         });
