@@ -51,6 +51,7 @@ final class ClosedSessionsTest implements RunSeed.Reported {
                 .argument(Placement.class, (_, _) -> new Placement.Anywhere())
                 .argument(LeasedAllocation.class, (chance, _) -> LeasedAllocation.of(1 + chance.nextInt(BYTES), Duration.ofMillis(200)))
                 .argument(LeaseMode.class, (chance, _) -> LeaseMode.values()[chance.nextInt(LeaseMode.values().length)])
+                .argument(AccessPolicy.Kind.class, (_, _) -> AccessPolicy.Kind.HEAP)
                 .argument(Set.class, (_, _) -> Set.of(AccessRight.values()))
                 .argument(MemorySegment.class, (chance, _) -> MemorySegment.ofArray(new byte[chance.nextInt(64)]))
                 .argument(String.class, (chance, _) -> "name " + chance.nextInt(4))

@@ -4,6 +4,7 @@ import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.Quota;
+import io.leasehold.lease.internal.names.ReservedNames;
 import io.leasehold.replication.state.Tables;
 import io.leasehold.structures.internal.map.ReplicaTable;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
@@ -18,8 +19,6 @@ import java.util.function.BooleanSupplier;
 /// @param applier the applier's principal. Clients may choose their own, so this one is a random secret of the process.
 /// @param authenticates whether clients prove their principals. Only [#NODE_PRINCIPAL] may then speak for a node, whatever the policy says.
 record Guard(AccessPolicy policy, String applier, boolean authenticates) implements AccessPolicy {
-    /// A principal with WRITE on this may add and remove members, and move groups.
-    static final Target MEMBERS = new Target(Kind.NAMED, "leasehold/members");
     /// A principal with WRITE on this may speak for a node, and so change anything.
     static final Target RAFT = new Target(Kind.NAMED, "leasehold/raft");
 
@@ -105,7 +104,7 @@ record Guard(AccessPolicy policy, String applier, boolean authenticates) impleme
                 check(principal, Spec.target(kind, name), true);
                 checkChange(principal, Spec.target(kind, name), operation);
             }
-            case Operation.AddMember _, Operation.RemoveMember _, Operation.Move _ -> check(principal, MEMBERS, true);
+            case Operation.AddMember _, Operation.RemoveMember _, Operation.Move _ -> check(principal, ReservedNames.MEMBERS, true);
             case Operation.Found _, Operation.Join _, Operation.Moved _ -> check(principal, RAFT, true);
         }
     }

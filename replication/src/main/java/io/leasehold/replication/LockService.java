@@ -3,6 +3,7 @@ package io.leasehold.replication;
 import static io.leasehold.structures.internal.replicated.protocol.LockRequest.target;
 
 import io.leasehold.lease.AccessPolicy;
+import io.leasehold.lease.internal.names.ReservedNames;
 import io.leasehold.replication.raft.Proposer;
 import io.leasehold.replication.state.Catalogue;
 import io.leasehold.replication.state.LockChange;
@@ -41,7 +42,7 @@ record LockService(String principal, Guard guard, Proposer proposer, Catalogue c
                 guard.checkChange(principal, target(name), new Operation.Drop());
                 yield propose(target(name), new LockChange.Destroy(name, token));
             }
-            case LockRequest.Replicate(boolean isOn) -> propose(Guard.MEMBERS, new LockChange.Replicate(isOn));
+            case LockRequest.Replicate(boolean isOn) -> propose(ReservedNames.MEMBERS, new LockChange.Replicate(isOn));
             case LockRequest.Await(String name, int millis) -> {
                 guard.check(principal, target(name), false);
                 yield proposer.await(() -> table.isFree(name), Duration.ofMillis(millis))

@@ -4,6 +4,7 @@ import com.google.common.base.Throwables;
 import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.call.Call;
 import io.leasehold.lease.call.CallProvider;
+import io.leasehold.lease.internal.names.ReservedNames;
 import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.replication.disk.DataDirectory;
 import io.leasehold.replication.objects.ObjectHost;
@@ -27,6 +28,7 @@ import io.leasehold.structures.internal.replicated.protocol.Structure;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
@@ -136,7 +138,7 @@ final class Provider implements CallProvider {
     private CompletableFuture<Response> onCatalogue(Call call, Request request, Proposer proposer, Groups all) {
         Catalogue catalogue = all.catalogue();
         if (request.body() instanceof Request.Demands) {
-            guard.check(call.principal(), Guard.MEMBERS, true);
+            guard.check(call.principal(), ReservedNames.MEMBERS, true);
             return ifUpgraded(all, () -> CompletableFuture.supplyAsync(() -> new Response(0,
                     new Answer.Data(new Encoder().list(catalogue.demands(), (out, demand) -> demand.encode(out)).toBytes())), raftThreads));
         }

@@ -212,7 +212,8 @@ final class ReplicatedLockTest {
         RemoteLock lock = acquired(client, "report");
         assertThat(client.describe("report").orElseThrow().replicas()).isZero();
         RemoteLock other = at(cluster.addresses().get(1)).lock("report");
-        assertThatIllegalStateException().isThrownBy(other::lock).withMessageContaining("connect to all members");
+        RemoteLock atMember = acquired(at(cluster.addresses().get(1)), "report");
+        assertThat(other.tryLock()).isFalse();
         CompletableFuture<Long> next = waiter(cluster.connect().lock("report"));
         assertThat(Await.holdsWithin(BEYOND_A_TERM, next::isDone)).isFalse();
 
@@ -221,5 +222,6 @@ final class ReplicatedLockTest {
         assertThat(lock.isHeldByCurrentThread()).isFalse();
         assertThat(next.get()).isGreaterThan(lock.token());
         assertLost(lock);
+        assertLost(atMember);
     }
 }

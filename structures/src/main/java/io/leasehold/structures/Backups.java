@@ -1,5 +1,6 @@
 package io.leasehold.structures;
 
+import io.leasehold.lease.Session;
 import io.leasehold.rdma.internal.shared.InternalApi;
 import io.leasehold.structures.internal.backup.BackupClient;
 import io.leasehold.structures.internal.retry.TimeLimit;

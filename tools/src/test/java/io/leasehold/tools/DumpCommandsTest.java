@@ -1,5 +1,4 @@
 package io.leasehold.tools;
-import io.leasehold.tools.WatchMainTest.Printed;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -15,6 +14,7 @@ import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.MapOptions;
 import io.leasehold.structures.QueueOptions;
 import io.leasehold.testsupport.Ports;
+import io.leasehold.tools.WatchMainTest.Printed;
 import io.leasehold.tools.dump.DumpReader;
 import io.leasehold.tools.dump.DumpWriter;
 import io.leasehold.tools.dump.Restorer;

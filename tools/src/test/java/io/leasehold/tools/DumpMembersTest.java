@@ -3,7 +3,10 @@ package io.leasehold.tools;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.lease.DurableNode;
+import io.leasehold.lease.Lease;
 import io.leasehold.lease.NodeOptions;
+import io.leasehold.lease.Session;
+import io.leasehold.lease.SessionOptions;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.KeyOrder;
 import io.leasehold.structures.Leasehold;

@@ -5,6 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.google.common.base.Preconditions;
 import com.google.common.collect.FluentIterable;
 import io.leasehold.lease.OutcomeUnknownException;
+import io.leasehold.lease.Session;
+import io.leasehold.structures.Backups;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.Members;
 import io.leasehold.structures.RemoteArena;

@@ -1,6 +1,7 @@
 package io.leasehold.tools.types;
 
 import com.google.common.math.IntMath;
+import io.leasehold.structures.Backups;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.MapBatch;
 import io.leasehold.structures.MapBuilder;

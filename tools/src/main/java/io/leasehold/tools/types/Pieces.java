@@ -6,6 +6,7 @@ import io.leasehold.lease.LeaseMode;
 import io.leasehold.lease.LeaseRequest;
 import io.leasehold.lease.NamedMemory;
 import io.leasehold.lease.Session;
+import io.leasehold.structures.Backups;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.ReplicatedMemory;
 import java.lang.foreign.MemorySegment;

@@ -7,6 +7,7 @@ import io.leasehold.structures.internal.replicated.protocol.Structure;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /// The kinds of structure whose contents the command line knows.

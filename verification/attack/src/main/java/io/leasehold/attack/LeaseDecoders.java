@@ -9,6 +9,7 @@ import io.leasehold.lease.NameEntry;
 import io.leasehold.lease.internal.membership.Registration;
 import io.leasehold.lease.internal.membership.Summary;
 import io.leasehold.lease.internal.membership.SummaryHeader;
+import io.leasehold.lease.internal.names.Listing;
 import io.leasehold.lease.internal.protocol.AwaitChange;
 import io.leasehold.lease.internal.protocol.CallCodec;
 import io.leasehold.lease.internal.protocol.CallFrame;
@@ -45,6 +46,8 @@ public final class LeaseDecoders {
                                 List.of(new ControlMessage.Wish(64, 64, 2, LeaseMode.EXCLUSIVE))),
                         new ControlMessage.AllocatePooled("pages", 64), new ControlMessage.Upgrade(1, 7, LeaseMode.EXCLUSIVE, 1000, 0),
                         new ControlMessage.AllocateLeased("", new ControlMessage.Acquire(0, 64, 7, LeaseMode.SHARED, 1, 1, 1, 0, false)),
+                        new ControlMessage.Seal(1, 2, true), new ControlMessage.Forward(1, 2, 3, 8, 5, 6),
+                        new ControlMessage.RosterPage(3, List.of(new Listing(1, 2, true, "10.0.0.1:7471"), new Listing(2, 3, false, ""))),
                         new ControlMessage.ListNames(5), new ControlMessage.Names(List.of(new NameEntry(Kind.HEAP, "map", 64),
                                 new NameEntry(Kind.NAMED, "zoë", 8)), 9),
                         new ControlMessage.Failed(ControlMessage.Reason.CONFLICT, "later")).map(LeaseDecoders::encoded).toList()),

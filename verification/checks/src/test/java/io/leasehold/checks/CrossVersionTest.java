@@ -44,7 +44,6 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
-
 /// Runs a released and a current client together, on released and on current nodes.
 // An interrupt does not end a read from a child process, so the timeout needs a thread of its own.
 @Timeout(value = 180, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import io.leasehold.lease.AccessPolicy.Kind;
 import io.leasehold.lease.LeaseMode;
 import io.leasehold.lease.NameEntry;
+import io.leasehold.lease.internal.names.Listing;
 import io.leasehold.lease.internal.protocol.ControlMessage.Failed;
 import io.leasehold.lease.internal.protocol.ControlMessage.LeaseKey;
 import io.leasehold.lease.internal.protocol.ControlMessage.OpenNamed;
@@ -168,7 +169,7 @@ final class ControlCodecProperties {
         List<Arbitrary<ControlMessage>> all = Stream.of(ControlMessage.Request.class, ControlMessage.Reply.class)
                 .flatMap(kind -> Arrays.stream(kind.getPermittedSubclasses()))
                 .map(type -> records(type).map(ControlMessage.class::cast)).toList();
-        assertThat(all).hasSize(55);
+        assertThat(all).hasSize(61);
         return Arbitraries.integers().between(0, all.size() - 1).flatMap(all::get);
     }
 
@@ -176,7 +177,9 @@ final class ControlCodecProperties {
     private static Arbitrary<Object> records(Class<?> type) {
         RecordComponent[] components = type.getRecordComponents();
         List<Arbitrary<Object>> values = Arrays.stream(components)
-                .map(component -> values(component.getType(), component.getGenericType())).toList();
+                .map(component -> type == Listing.class && component.getName().equals("node")
+                        ? Arbitraries.integers().between(0, Listing.NODES_MAX - 1).asGeneric()
+                        : values(component.getType(), component.getGenericType())).toList();
         return Combinators.combine(values).as(arguments -> {
             try {
                 var constructor = type.getDeclaredConstructor(
@@ -209,7 +212,8 @@ final class ControlCodecProperties {
         } else if (type == List.class) {
             Class<?> element = (Class<?>) ((ParameterizedType) generic).getActualTypeArguments()[0];
             return (element == Long.class ? values(Long.class, element) : records(element)).list()
-                    .ofMaxSize(element == NameEntry.class ? ControlCodec.NAMES_MAX : 20).asGeneric();
+                    .ofMaxSize(element == NameEntry.class ? ControlCodec.NAMES_MAX
+                            : element == Listing.class ? RosterCodec.LISTINGS_MAX : 20).asGeneric();
         }
         throw new AssertionError("no values of " + type);
     }

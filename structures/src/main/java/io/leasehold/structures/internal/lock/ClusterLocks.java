@@ -27,9 +27,11 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /// The locks of a durable cluster, as one session reaches them. Thread-safe.
 public final class ClusterLocks {
+    private static final System.Logger LOG = System.getLogger(ClusterLocks.class.getName());
     private static final int GROUP = Place.CATALOGUE.group();
     /// Waiters must leave a session enough calls for its holders and its structures.
     private static final int WAITERS_MAX = Caller.CALLS_MAX / 4;
@@ -40,6 +42,7 @@ public final class ClusterLocks {
     private final Session session;
     private final Pacing pacing;
     private final Semaphore places = new Semaphore(WAITERS_MAX, true);
+    private final AtomicBoolean hasWarned = new AtomicBoolean();
     private volatile ClusterClient client;
     /// A cluster that has granted a replicated lock never returns to unreplicated ones.
     private volatile boolean hasGranted;
@@ -69,9 +72,12 @@ public final class ClusterLocks {
         return (int) client.peers().layout().members().stream().filter(member -> member.isActive() || member.isLeaving()).count();
     }
 
-    /// Whether the session's unreplicated names are those of all other clients, and not those of one member among several.
-    boolean sharesNames() {
-        return session.isOfCluster() || replicas() == 1;
+    /// A client that names one member among several takes that member's unreplicated locks, as its peers of 0.2.0 do.
+    void warnUnlessNamesAreShared() {
+        if (!session.isOfCluster() && replicas() > 1 && !hasWarned.getAndSet(true)) {
+            LOG.log(System.Logger.Level.WARNING, "this client's locks exclude only the clients that name the same member, because the"
+                    + " cluster's locks are not replicated; run `leasehold members locks replicated`");
+        }
     }
 
     boolean areReplicated(Deadline deadline) {

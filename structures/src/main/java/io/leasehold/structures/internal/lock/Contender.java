@@ -1,6 +1,5 @@
 package io.leasehold.structures.internal.lock;
 
-import com.google.common.base.Preconditions;
 import com.google.common.base.Throwables;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.lease.NodeUnavailableException;
@@ -52,7 +51,7 @@ public final class Contender {
 
         @Override
         public boolean renew(Deadline deadline) {
-            return !locks.areReplicated(deadline) && locks.sharesNames();
+            return !locks.areReplicated(deadline);
         }
 
         @Override
@@ -120,8 +119,7 @@ public final class Contender {
             return acquire();
         }
         last = Finding.UNREPLICATED;
-        Preconditions.checkState(locks.sharesNames(), "lock '%s' would exclude only the clients of this one member, because the cluster's"
-                + " locks are not replicated; connect to all members, or run `leasehold members locks replicated`", name);
+        locks.warnUnlessNamesAreShared();
         return unreplicated.apply(timeout).flatMap(this::confirm);
     }
 
