@@ -14,6 +14,9 @@ public interface ResidentCaller extends Caller {
     /// Whether calls of the engine travel on a stream, over TCP or shared memory.
     boolean hasStream();
 
+    /// Whether that stream is connected now.
+    boolean isStreaming();
+
     /// Runs `work` on the calling thread in place of the engine, and passes on what it throws. The memory is valid only meanwhile.
     ///
     /// @return what `work` does; false if it has not run, because the node is not in this JVM on the software fabric, or the session may

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 /// reports.
 public final class CallLink {
     private static final System.Logger LOG = System.getLogger(CallLink.class.getName());
-    /// The first call may have to connect, so a handle that is hardly used makes none.
+    /// The first call may have to connect, so a handle that is hardly used makes none, unless another has connected.
     private static final int OPERATIONS_BEFORE_OPEN = 16;
     private static final int OPERATIONS_AFTER_DECLINE = 16;
     private static final int OPERATIONS_AFTER_REFUSAL = 256;
@@ -131,7 +131,7 @@ public final class CallLink {
         final boolean hasEngine;
         final boolean callsAllReads;
         /// How many operations are still to run one-sidedly.
-        final AtomicInteger skipped = new AtomicInteger(OPERATIONS_BEFORE_OPEN);
+        final AtomicInteger skipped;
         /// The node's number for the handle; 0 for none.
         final AtomicLong handle = new AtomicLong();
         final Semaphore opening = new Semaphore(1);
@@ -145,6 +145,7 @@ public final class CallLink {
             this.memory = memory;
             this.caller = caller;
             hasEngine = caller.hasEngine();
+            skipped = new AtomicInteger(caller.isStreaming() ? 0 : OPERATIONS_BEFORE_OPEN);
             callsAllReads = isForced() || memory.rootHeap().prefersCalls();
         }
 

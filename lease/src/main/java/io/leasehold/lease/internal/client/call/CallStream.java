@@ -93,6 +93,10 @@ final class CallStream {
         this.silenceNanos = silenceNanos;
     }
 
+    boolean isConnected() {
+        return line != null;
+    }
+
     synchronized long started() {
         return started;
     }

@@ -89,6 +89,11 @@ public final class SessionCalls {
         }
 
         @Override
+        public boolean isStreaming() {
+            return stream.isConnected();
+        }
+
+        @Override
         public boolean visit(Outlined.Step<ResidentMemory, RuntimeException> work) {
             return entrance != null && entrance.visit(allocation, work);
         }

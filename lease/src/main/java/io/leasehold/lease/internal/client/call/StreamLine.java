@@ -1,6 +1,7 @@
 package io.leasehold.lease.internal.client.call;
 
 import io.leasehold.lease.internal.protocol.StreamFrames;
+import io.leasehold.lease.internal.resident.Outlined;
 import io.leasehold.rdma.internal.stream.ByteStream;
 import java.io.IOException;
 import java.net.ProtocolException;
@@ -105,7 +106,7 @@ final class StreamLine {
     /// Throws if the node has closed its end. No response may be due.
     void check() throws IOException {
         stream.endWait();
-        if (receive()) {
+        if (Outlined.test(StreamLine::receive, this)) {
             throw new ProtocolException("the node sent bytes that nobody had asked for");
         }
     }
@@ -117,7 +118,8 @@ final class StreamLine {
             boolean wasInterrupted = Thread.interrupted();
             try {
                 key.interestOps(operations);
-                selector.select(_ -> { }, Math.ceilDiv(nanos, 1_000_000));
+                long millis = Math.ceilDiv(nanos, 1_000_000);
+                boolean _ = Outlined.<Selector, IOException>test(own -> own.select(_ -> { }, millis) > 0, selector);
             } finally {
                 if (wasInterrupted) {
                     Thread.currentThread().interrupt();
