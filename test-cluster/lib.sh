@@ -275,7 +275,7 @@ start_node() {
   local host=$1 class_path options=() java_options=()
   class_path=$(give_programs "$host" "$(program_class_path)")
   read -r -a options <<<"$(<"$state/node-options")"
-  read -r -a java_options <<<"${LEASEHOLD_JAVA_OPTS:-}"
+  read -r -a java_options <<<"$node_java_options ${LEASEHOLD_JAVA_OPTS:-}"
   if [[ -e "$state/hosts/$host/members" ]]; then
     options+=(--data "$(host_dir "$host")/data" --members "$(<"$state/hosts/$host/members")")
     # The protobuf inside Ratis uses Unsafe.

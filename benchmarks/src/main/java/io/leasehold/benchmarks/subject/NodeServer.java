@@ -5,6 +5,7 @@ import io.leasehold.benchmarks.process.JavaServer;
 import io.leasehold.benchmarks.workload.Server;
 import io.leasehold.rdma.Link;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -44,7 +45,11 @@ public final class NodeServer implements Server {
 
     private static NodeServer start(String kind, Host host, long megabytes, String... more) throws IOException {
         List<String> arguments = Stream.concat(Stream.of(kind, Long.toString(megabytes)), Stream.of(more)).toList();
-        List<String> options = List.of("-Xmx512m", "-XX:MaxDirectMemorySize=" + (megabytes + 256) + "m");
+        List<String> options = new ArrayList<>(List.of("-Xmx512m", "-XX:MaxDirectMemorySize=" + (megabytes + 256) + "m"));
+        if (kind.equals("node-of-cluster")) {
+            // The launcher gives these to a node.
+            options.addAll(List.of("-XX:FreqInlineSize=60", "-XX:InlineSmallCode=500"));
+        }
         return new NodeServer(JavaServer.start(kind, host, options, ServerMain.class, arguments), megabytes);
     }
 
