@@ -222,7 +222,10 @@ public final class Session implements AutoCloseable {
     /// @throws NoSuchNameException if it means nothing
     @InternalApi
     public String register(AccessPolicy.Kind kind, String name) {
-        return Objects.requireNonNull(names).register(kind == AccessPolicy.Kind.HEAP ? heaps(0) : named(name, 0), name);
+        if (names == null) {
+            throw new IllegalStateException("only a cluster has registrars");
+        }
+        return names.register(kind == AccessPolicy.Kind.HEAP ? heaps(0) : named(name, 0), name);
     }
 
     /// Connects to a node whose address is given as text, as `10.0.0.1:7471` or `soft:10.0.0.1:7471`.

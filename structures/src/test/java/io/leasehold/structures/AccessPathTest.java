@@ -298,7 +298,8 @@ final class AccessPathTest {
     void callsCannotBeForcedWhereTheyDoNotApply() {
         try (Leasehold client = client(Deployment.WRITER); Deployment cluster = new Deployment(2, Link.TCP)) {
             Stream.<Runnable>of(client.map("near", Codec.INT, Codec.INT).nearCache(NearCache.validated(8)).path(AccessPath.CALLS)::open,
-                    Leasehold.on(cluster.connect(Deployment.WRITER)).map("spread", Codec.INT, Codec.INT).path(AccessPath.CALLS)::open)
+                    Leasehold.on(cluster.connect(Deployment.WRITER)).map("spread", Codec.INT, Codec.INT).unpartitioned()
+                            .path(AccessPath.CALLS)::open)
                     .forEach(open -> assertThatIllegalArgumentException().isThrownBy(open::run).withMessageContaining("AccessPath.CALLS"));
         }
     }

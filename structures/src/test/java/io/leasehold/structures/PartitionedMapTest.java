@@ -236,11 +236,11 @@ final class PartitionedMapTest {
     void locksLeaveANodeOnlyWhileNoneIsHeld_andDoNotReturn() {
         cluster.start(0, 1, 2);
         RemoteLock lock = cluster.client(0, 1, 2).lock("l");
-        lock.lock();
+        assertThat(lock.tryLock()).isTrue();
         assertThatThrownBy(() -> cluster.client(0, 1, 2).session().roster().remove(0, true)).isInstanceOf(LeaseConflictException.class);
         lock.unlock();
         cluster.operator(0, 1, 2).drain(0, false);
-        lock.lock();
+        assertThat(lock.tryLock()).isTrue();
         cluster.stop(0);
         cluster.start(0);
         cluster.operator(0, 1, 2).rebalance();

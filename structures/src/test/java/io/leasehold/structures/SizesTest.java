@@ -43,12 +43,16 @@ final class SizesTest {
             for (int i = 0; i < 6; i++) {
                 long before = deployment.heapBytes();
                 if (i % 2 == 0) {
-                    RemoteHashMap.open(session, "tenant " + i, Codec.INT, Codec.INT).put(i, i);
+                    MapBuilder<Integer, Integer> map = Leasehold.on(session).map("tenant " + i, Codec.INT, Codec.INT);
+                    (nodes == 1 ? map : i == 0 ? map.unpartitioned() : map.partitions(1)).open().put(i, i);
                 } else {
                     RemoteQueue.open(session, "tenant " + i, Codec.INT).add(i);
                 }
                 assertThat(deployment.heapBytes() - before).isBetween(1L, 64L << 10);
             }
+            long before = deployment.heapBytes();
+            RemoteHashMap.open(session, "usual", Codec.INT, Codec.INT).put(1, 1);
+            assertThat(deployment.heapBytes() - before).as("15 partitions in a cluster").isLessThan(15 * 24L << 10);
         }
     }
 

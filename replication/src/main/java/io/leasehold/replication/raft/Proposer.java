@@ -22,6 +22,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import org.apache.ratis.protocol.ClientId;
@@ -170,7 +171,7 @@ public final class Proposer {
 
     /// Waits until a queue may have an element, or room.
     public CompletableFuture<Response> await(int slot, boolean forRoom) {
-        return await(() -> !(replica.find(slot) instanceof Held held) || held.isReady(forRoom), WATCH_TIMEOUT)
+        return await(() -> Optional.ofNullable(replica.find(slot)).map(held -> held.isReady(forRoom)).orElse(true), WATCH_TIMEOUT)
                 .thenApply(isReady -> new Response(0, new Answer.Value(isReady ? 1 : 0)));
     }
 

@@ -20,7 +20,7 @@ public final class Dumper {
 
     /// Where the structures come from. It holds only a few entries at a time, and changes nothing.
     public interface Source {
-        /// @param scratch a directory for temporary files
+        /// Passes on all items, with `scratch` as a directory for temporary files.
         void writeTo(Consumer<Item> out, Path scratch) throws IOException;
     }
 

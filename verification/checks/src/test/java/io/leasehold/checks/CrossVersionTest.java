@@ -70,10 +70,10 @@ final class CrossVersionTest {
             current.run(Client.Step.READ_AND_CHANGE);
             released.run(Client.Step.READ_CHANGED);
             current.run(Client.Step.DESTROY);
-            current.run(Client.Step.FIND_NOTHING);
 
             Leasehold builders = Leasehold.on(current.session());
             builders.map("map", Codec.UTF_8, Codec.UTF_8).options(StoredData.MAP).unpartitioned().open().close();
+            current.run(Client.Step.FIND_NOTHING);
             current.run(Client.Step.STORE);
             released.run(Client.Step.READ_AND_CHANGE);
             current.run(Client.Step.READ_CHANGED);

@@ -41,6 +41,7 @@ final class LockScenario {
         return 1 + client.chance.nextLong(TIMES_MAX_NANOS[client.chance.nextInt(TIMES_MAX_NANOS.length)]);
     }
 
+    @SuppressWarnings("LockNotBeforeTry") // A failed check ends the run, and a failure of unlock must not hide it.
     private void hold(Client client) {
         LockSupport.parkNanos(someTime(client));
         RemoteLock lock = client.opened(session -> RemoteLock.open(session, "lock"));

@@ -56,7 +56,7 @@ public final class Spool implements AutoCloseable {
 
     /// Takes the contents of a structure.
     public interface Visitor {
-        /// @param expiryMillis since 1970; 0 if it does not expire
+        /// Takes an entry, whose expiry counts from 1970 and is 0 if it has none.
         void entry(byte[] key, byte[] value, long expiryMillis);
 
         void piece(byte[] bytes);

@@ -204,7 +204,7 @@ public final class Balancer {
             progress.accept(describe(map, cell) + " has moved from node " + cell.node() + " to node "
                     + map.table().cell(cell.index()).node());
         } catch (CapacityException _) {
-            roomy.remove(to);
+            roomy.remove(/* element */ to);
             progress.accept("node " + to + " has no room for " + describe(map, cell));
         } catch (NodeRestartedException _) {
             progress.accept(describe(map, cell) + " was lost when node " + cell.node() + " restarted");

@@ -47,7 +47,8 @@ final class Partition<K, V> implements Calls<MapEngine<K, V>> {
     /// What the partitions of one handle have in common.
     ///
     /// @param outages for each node that is down, the deadline of the first operation that found it so. Later ones wait no longer.
-    record Shared(PartitionMover mover, Retry retry, boolean recreates, Map<Integer, Deadline> outages) {
+    /// @param onGone tells all partitions that the map is gone, since their near caches would go on serving it
+    record Shared(PartitionMover mover, Retry retry, boolean recreates, Map<Integer, Deadline> outages, Runnable onGone) {
     }
 
     Partition(Shared shared, int index, Function<RemoteHeap, Handle<MapEngine<K, V>>> attach) {
@@ -93,6 +94,7 @@ final class Partition<K, V> implements Calls<MapEngine<K, V>> {
         /// `null` if the last attempt did not find the partition.
         private @Nullable Handle<MapEngine<K, V>> used;
         private @Nullable Handle<MapEngine<K, V>> doubted;
+        private boolean hasWaited;
 
         Attempts(@Nullable Handle<MapEngine<K, V>> used) {
             this.used = used;
@@ -118,7 +120,7 @@ final class Partition<K, V> implements Calls<MapEngine<K, V>> {
                 return true;
             }
             if (used == null) {
-                return Retry.isOutage(failure) && !shared.outages.computeIfAbsent(cell().node(), _ -> deadline).isOver();
+                return Retry.isOutage(failure) && waitsOut(failure, shared.outages.computeIfAbsent(cell().node(), _ -> deadline));
             }
             if (failure instanceof CapacityException) {
                 return !deadline.isOver() && relieve(used);
@@ -132,6 +134,15 @@ final class Partition<K, V> implements Calls<MapEngine<K, V>> {
                 return true;
             }
             return false;
+        }
+
+        private boolean waitsOut(LeaseException failure, Deadline outage) {
+            if (!outage.isOver()) {
+                hasWaited = true;
+            } else if (hasWaited) {
+                throw outage.giveUp(failure);
+            }
+            return hasWaited;
         }
     }
 
@@ -148,6 +159,11 @@ final class Partition<K, V> implements Calls<MapEngine<K, V>> {
     private Handle<MapEngine<K, V>> open() {
         Handle<MapEngine<K, V>> known = current;
         return known != null ? known : find(shared.recreates);
+    }
+
+    /// Has the next operation look for it.
+    void forget() {
+        current = null;
     }
 
     /// Opens it if it is not open where it is, so that its janitor runs. It makes one attempt.
@@ -185,6 +201,9 @@ final class Partition<K, V> implements Calls<MapEngine<K, V>> {
             map = Objects.requireNonNullElseGet(map, () -> new DirectMap<>(this));
             current = found;
             return found;
+        } catch (NoSuchNameException e) {
+            shared.onGone.run();
+            throw e;
         } catch (NodeRestartedException e) {
             throw e;
         } catch (NodeUnavailableException | OutcomeUnknownException | LeaseExpiredException e) {

@@ -61,11 +61,15 @@ final class PartitionedMap<K, V> implements MapStore<K, V> {
         int count = mover.table().image().count();
         MapOptions each = shareOf(options, count);
         Partition.Shared shared = new Partition.Shared(mover, new Retry("an operation on '" + mover.table().name() + "'",
-                MapRoot.limitOf(options), pacing), recreates, new ConcurrentHashMap<>());
+                MapRoot.limitOf(options), pacing), recreates, new ConcurrentHashMap<>(), this::forgetAll);
         partitions = IntStream.range(0, count)
                 .mapToObj(i -> new Partition<K, V>(shared, i, heap -> mover.attach(heap, codecs, each, path, expectedSize / count)))
                 .toList();
         visitLater(0);
+    }
+
+    private void forgetAll() {
+        partitions.forEach(Partition::forget);
     }
 
     /// The partitions share the handle's bounds on its caches. A seal could not stop a handle without protection.

@@ -8,10 +8,10 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.SortedMap;
 import java.util.TreeMap;
 
 /// Plans which nodes the groups are to have, so that all store about as much and lead about as many. Not thread-safe.
@@ -22,7 +22,7 @@ final class Balance {
     private static final int OVERHEAD_PART = 10;
 
     private final List<Group> groups;
-    private final SortedMap<Integer, Long> roomBytes;
+    private final NavigableMap<Integer, Long> roomBytes;
     private final Map<Integer, List<Integer>> planned = new HashMap<>();
     private final Map<Integer, Long> loads = new HashMap<>();
     private final long overheadBytes;

@@ -1,5 +1,6 @@
 package io.leasehold.trials.replicated;
 
+import com.google.common.base.Verify;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.RemoteLock;
@@ -15,7 +16,7 @@ public final class HolderMain {
         LogManager.getLogManager().reset();
         try (Leasehold client = Leasehold.builder().nodes(arguments[0]).options(Nodes.TCP).connect()) {
             RemoteLock lock = client.lock(arguments[1]);
-            Uninterruptibles.tryLockUninterruptibly(lock, Nodes.HANG);
+            Verify.verify(Uninterruptibles.tryLockUninterruptibly(lock, Nodes.HANG), "the lock stays taken");
             IO.println(lock.token());
             while (IO.readln() != null) {
                 IO.println(lock.isHeldByCurrentThread());

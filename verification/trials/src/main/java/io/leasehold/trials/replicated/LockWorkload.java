@@ -9,8 +9,9 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
 
-/// Clients that take turns at one lock, and write to a [FencedResource] while they hold it. Each names the cluster by another address.
+/// Clients that take turns at one lock, and write to a [FencedResource] while they hold it. Each lists the members in another order.
 final class LockWorkload implements Workload {
     /// Longer than a client's pace, so that a fault finds the lock held and awaited.
     private static final Duration HOLD = Duration.ofMillis(30);
@@ -23,8 +24,9 @@ final class LockWorkload implements Workload {
 
     LockWorkload(Nodes nodes, Report report) {
         this.report = report;
-        locks = nodes.network().addresses().stream().limit(2).map(address -> nodes.connect(List.of(address), Nodes.TCP).lock("lock"))
-                .toList();
+        // A partition also cuts the addresses that the members give out, so a client needs all direct ones.
+        List<String> addresses = nodes.network().addresses();
+        locks = Stream.of(addresses, addresses.reversed()).map(order -> nodes.connect(order, Nodes.TCP).lock("lock")).toList();
     }
 
     @Override

@@ -159,9 +159,15 @@ public final class Table {
 
     /// Throws [NoSuchNameException] unless the name still means this map. A registrar that has restarted learns the name again.
     public void requireExists() {
-        if (!session.successor(Duration.ZERO).register(AccessPolicy.Kind.HEAP, name).equals(local)) {
-            throw NoSuchNameException.of("map '" + name + "' was destroyed, and its name means another by now: open it again", null);
+        NoSuchNameException cause = null;
+        try {
+            if (session.successor(Duration.ZERO).register(AccessPolicy.Kind.HEAP, name).equals(local)) {
+                return;
+            }
+        } catch (NoSuchNameException e) {
+            cause = e;
         }
+        throw NoSuchNameException.of("map '" + name + "' was destroyed, or lost with the cluster's names: open it again", cause);
     }
 
     /// Makes the empty heap of a cell that no table has yet.
