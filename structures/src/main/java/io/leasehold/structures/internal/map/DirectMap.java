@@ -94,6 +94,10 @@ public final class DirectMap<K, V> implements MapStore<K, V> {
                 .next(engine.context().memory()));
     }
 
+    void stopJanitor() {
+        janitor.close();
+    }
+
     @Override
     public void close() {
         janitor.close();

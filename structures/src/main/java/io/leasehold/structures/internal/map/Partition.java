@@ -238,6 +238,10 @@ final class Partition<K, V> implements Calls<MapEngine<K, V>> {
         return Objects.requireNonNull(last);
     }
 
+    void stopJanitor() {
+        Optional.ofNullable(map).ifPresent(DirectMap::stopJanitor);
+    }
+
     /// Closes its [#map()] if it has one, and so itself.
     void closeMap() {
         lock.lock();

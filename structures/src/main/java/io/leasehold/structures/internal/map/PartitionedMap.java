@@ -108,6 +108,8 @@ final class PartitionedMap<K, V> implements MapStore<K, V> {
         try {
             partitions.get(index).visit();
         } catch (NoSuchNameException | IllegalStateException | IllegalArgumentException _) {
+            // The janitor of a partition that has moved would wait for a visit for ever.
+            partitions.forEach(Partition::stopJanitor);
             return;
         } catch (LeaseException e) {
             LOG.log(System.Logger.Level.DEBUG, "a partition has no janitor for now", e);
