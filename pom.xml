@@ -237,7 +237,7 @@
         <test.jit.level>1</test.jit.level>
         <!-- Without it G1's barriers are dear, and so are a new JVM's page faults. Only Linux has huge pages. -->
         <!-- The long tier keeps G1, and verifies the bytecode. -->
-        <test.jvm.flags>-XX:+UseSerialGC -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</test.jvm.flags>
+        <test.jvm.flags>-XX:+UseSerialGC -XX:ReservedCodeCacheSize=240m -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</test.jvm.flags>
         <!-- At small counts most of the time goes into timeouts and lease terms, so two JVMs leave the cores idle. -->
         <test.forks.alone>4</test.forks.alone>
         <test.excluded.tag>long</test.excluded.tag>

@@ -14,6 +14,7 @@
   <description>Programs that run and watch a cluster; bin/leasehold and test-cluster run them</description>
 
   <properties>
+    <forkCount>2</forkCount>
     <gson.version>2.13.2</gson.version>
   </properties>
 

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Timeout;
 
 /// The tests of the resident engine's protection fail without the checks that they are about.
 @Timeout(300)
+@Tag("long")
 final class ResidentFaultsTest {
     private static final String NODE = "io.leasehold.lease.internal.node.";
 
@@ -28,21 +29,18 @@ final class ResidentFaultsTest {
     }
 
     @Test
-    @Tag("long")
     void anIgnoredPolicyIsNoticed() {
         assertDetects(PlantedFault.in(NODE + "call.Tenants.review", "mayCallUpdates", SKIPPED_AS_TRUE), ResidentEngineTest.class,
                 "theEngineFollowsAChangedPolicy", "a write without the right");
     }
 
     @Test
-    @Tag("long")
     void aCallAfterItsSessionIsNoticed() {
         assertDetects(PlantedFault.in(NODE + "call.Tenants.end", "forEach", SKIPPED), ResidentEngineTest.class,
                 "theEngineDoesNothingAfterTheSession", "Expecting empty");
     }
 
     @Test
-    @Tag("long")
     void aBlockThatIsReusedUnderALeaseIsNoticed() {
         assertDetects(PlantedFault.in(NODE + "memory.ResidentBlocks.source", "isLeased", SKIPPED), ResidentEngineTest.class,
                 "aBlockIsReusedAtOnceOnlyWithoutALease", "under a lease");

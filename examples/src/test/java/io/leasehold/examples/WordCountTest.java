@@ -77,6 +77,7 @@ final class WordCountTest {
     }
 
     @Test
+    @Tag("long")
     void totalsAreRight_latin1AndAClusterConf() throws Exception {
         Path text = Files.writeString(directory.resolve("text"), "señor Señor niño", StandardCharsets.ISO_8859_1);
         NodeOptions options = NodeOptions.ofMemory(256 << 20);
@@ -235,6 +236,7 @@ final class WordCountTest {
     }
 
     @Test
+    @Tag("long")
     void failsSoon_nodeKilled() throws Exception {
         Process demo = start("--patience", "8", beginningOfBook(BOOK_LINES));
         ProcessHandle node = await(demo, "leasehold node");

@@ -106,6 +106,7 @@ final class ClusterProcessesTest {
     }
 
     @Test
+    @Tag("long")
     void aNodeThatIsKilledCostsItsOperationsATypedErrorInTime_andTheOthersNothing() throws Exception {
         List<RemoteAddress> places = new ArrayList<>();
         for (int i = 0; i < NODES; i++) {

@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -48,6 +49,7 @@ final class NodeMainTest {
     }
 
     @Test
+    @Tag("long")
     void aNodeServesUntilItIsAsked() throws InterruptedException {
         CountDownLatch asked = new CountDownLatch(1);
         int[] status = {-1};

@@ -18,6 +18,7 @@ import io.leasehold.testkit.simulation.PlantedFault.Change;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -25,6 +26,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /// Defects that leases on remote memory were published with: each has a test, which passes, and which fails as soon as this library
 /// has the defect.
 @Timeout(120)
+@Tag("long")
 public final class PublishedFaultsTest {
     private static final String WRONGLY_REFUSED = "expected: SUCCESS.*but was: REM_ACCESS_ERR";
     private static final String WRONGLY_ALLOWED = "expected: REM_ACCESS_ERR.*but was: SUCCESS";

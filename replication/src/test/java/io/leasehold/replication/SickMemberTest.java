@@ -120,6 +120,7 @@ final class SickMemberTest {
     }
 
     @Test
+    @Tag("long")
     void aRottenSnapshotIsWrittenAnewBeforeItIsSent() throws IOException {
         // The first scrub comes only after 40 s.
         try (TestCluster cluster = cluster(3, NODE, 2_000)) {

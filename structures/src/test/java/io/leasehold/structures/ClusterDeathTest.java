@@ -37,6 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// What becomes of structures on three memory nodes, each a process, when one of those is killed.
 @Timeout(240)
+@Tag("long")
 final class ClusterDeathTest {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
     /// Longer than a test may take: an operation whose node is dead has to fail without waiting for a timeout.
@@ -180,7 +181,6 @@ final class ClusterDeathTest {
     }
 
     @Test
-    @Tag("long")
     void whoseRootIsLostIsMadeAnewByWhoeverOpensIt() throws Exception {
         int root;
         try (Session session = session(); RemoteHashMap<Long, String> map = mapWithoutRetries(session)) {
@@ -204,7 +204,6 @@ final class ClusterDeathTest {
     }
 
     @Test
-    @Tag("long")
     void aQueueFailsWhereItsSegmentIsLost_andCanBeMadeAnew() throws Exception {
         QueueOptions options = QueueOptions.unbounded().withSlotsPerSegment(32).withTimeout(NEVER);
         try (Session session = session(); RemoteQueue<Long> producer = RemoteQueue.open(session, "q", Codec.LONG, options);

@@ -85,6 +85,7 @@ final class MemoryReturnTest {
 
     @ParameterizedTest
     @MethodSource(SHAPES)
+    @Tag("long")
     void aSparseMapIsCompactedForAnother(int nodes, Link link) {
         try (Deployment deployment = small(nodes, link); var sparse = map(deployment.connect(Deployment.WRITER), "sparse");
                 var other = map(deployment.connect(Deployment.WRITER), "other")) {

@@ -17,6 +17,7 @@ import io.leasehold.testkit.simulation.PlantedFault;
 import io.leasehold.testkit.simulation.PlantedFault.Change;
 import java.lang.foreign.MemorySegment;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -24,6 +25,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /// The published faults of RACE hashing (P) and of queues on remote memory (Q): each has a test, which passes, and which fails as soon
 /// as the library behaves as others have published it.
 @Timeout(120)
+@Tag("long")
 public final class PublishedFaultsTest {
     private static final Class<?> MAP = RemoteHashMapFaultsTest.class;
     private static final Class<?> QUEUE = QueueFaultsTest.class;

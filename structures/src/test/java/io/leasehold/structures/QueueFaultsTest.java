@@ -16,6 +16,7 @@ import java.util.function.BiConsumer;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -298,6 +299,7 @@ final class QueueFaultsTest {
     }
 
     @Test
+    @Tag("long")
     void aBrokenConnectionLosesNothingOfARun() {
         breakEverywhere(OPTIONS.withSlotsPerSegment(8), (producer, consumer) -> {
             consumer.drain(3);
@@ -315,6 +317,7 @@ final class QueueFaultsTest {
 
     /// Runs of which consumers take parts, so that the next consumer begins in the midst of one.
     @Test
+    @Tag("long")
     void aBrokenConnectionLosesNothingOfAPart() {
         breakEverywhere(OPTIONS.withSlotsPerSegment(16), (producer, consumer) -> {
             consumer.poll();

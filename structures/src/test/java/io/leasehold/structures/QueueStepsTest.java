@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestFactory;
 
 /// A client stops at each of its steps in turn, for ever or until others have recycled what it was looking at; the others must
@@ -82,6 +83,7 @@ final class QueueStepsTest {
     }
 
     @TestFactory
+    @Tag("long")
     Stream<DynamicTest> aClientOfABoundedQueuePausesAtEachStepAndItsLeasesEnd() {
         return tests(PATIENT.withCapacity(20), Fate.PAUSES_AND_LOSES_ITS_LEASES);
     }
@@ -92,6 +94,7 @@ final class QueueStepsTest {
     }
 
     @TestFactory
+    @Tag("long")
     Stream<DynamicTest> aClientOfABoundedQueueIsOvertakenAtEachStep() {
         return tests(PATIENT.withCapacity(20), Fate.IS_OVERTAKEN);
     }

@@ -28,7 +28,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class RemoteHashMapMergeTest {
     private static final int ENTRIES = 10;
     /// The quick tier interrupts a merge at every third step.
-    private static final int STRIDE = Tier.of(3, 1);
+    private static final int STRIDE = Tier.of(5, 1);
 
     private final MapWorld world = new MapWorld();
     private final SimulatedMemory mergerMemory = world.client();

@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 final class WaitingTest {
     private static final String SHAPES = "io.leasehold.structures.Deployment#shapes";
     private static final Duration LONG = Duration.ofSeconds(50);
-    private static final int ROUNDS = 40;
+    private static final int ROUNDS = Tier.of(12, 40);
     /// The rounds cross the ends of segments.
     private static final QueueOptions OPTIONS = QueueOptions.unbounded().withSlotsPerSegment(8);
 

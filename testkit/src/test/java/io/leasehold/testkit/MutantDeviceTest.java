@@ -18,11 +18,13 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import net.jqwik.api.Example;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /// Each lie is found out by the contracts, so a provider that passes them does not lie so.
+@Tag("long")
 class MutantDeviceTest {
     /// What a contract asserts.
     @FunctionalInterface
@@ -84,6 +86,7 @@ class MutantDeviceTest {
     }
 
     @Example
+    @net.jqwik.api.Tag("long")
     void theModelNoticesEachLieAboutWindows() {
         for (Mutation mutation : EnumSet.of(Mutation.SKIP_INVALIDATION, Mutation.IGNORE_RIGHTS, Mutation.WIDEN_BOUNDS,
                 Mutation.REUSE_KEY, Mutation.SKIP_BIND, Mutation.LOSE_ATOMICS, Mutation.CAS_ALWAYS_WINS)) {

@@ -42,6 +42,7 @@ final class HashTableTest {
 
     /// Two hosts, on one; in the long tier twice on the same node.
     @Test
+    @Tag("long")
     void contentsAreWhatTheyMustBe_twoHosts() throws Exception {
         NodeOptions options = NodeOptions.ofMemory(128 << 20);
         try (MemoryNode node = MemoryNode.start(options.withDevice(options.device().withAddress("127.0.0.1", 0)))) {

@@ -130,6 +130,7 @@ final class KvsClientsTest {
     }
 
     @Test
+    @Tag("long")
     void aSecondServerProcessOnTheSameMapSeesTheSameData() throws Exception {
         int secondPort = startServer("--node", node);
         MemcachedClient first = spy(port);
@@ -177,6 +178,7 @@ final class KvsClientsTest {
 
     /// libmemcached's test of conformance with the text protocol.
     @Test
+    @Tag("long")
     void memcapable() throws Exception {
         String output = output(program("memccapable", "memcapable"), "-a", "-h", "127.0.0.1", "-p", String.valueOf(port));
         assertThat(output).contains("All tests passed").doesNotContain("FAIL");
@@ -194,6 +196,7 @@ final class KvsClientsTest {
 
     /// libmemcached's commands for a shell.
     @Test
+    @Tag("long")
     void memcpAndMemcat() throws Exception {
         Path file = Files.writeString(directory.resolve("file"), "what is in the file\n".repeat(1_000));
         String server = "--servers=127.0.0.1:" + port;

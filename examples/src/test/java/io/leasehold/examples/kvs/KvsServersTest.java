@@ -25,6 +25,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -115,6 +116,7 @@ final class KvsServersTest {
     }
 
     @Test
+    @Tag("long")
     void itemsLieInTheMemoryOfACluster() throws Exception {
         List<MemoryNode> nodes = List.of(MemoryNode.start(NodeOptions.ofMemory(32 << 20).withNode(0)),
                 MemoryNode.start(NodeOptions.ofMemory(32 << 20).withNode(1)));

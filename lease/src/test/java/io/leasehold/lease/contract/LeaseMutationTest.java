@@ -43,6 +43,7 @@ import net.jqwik.api.Arbitrary;
 import net.jqwik.api.Combinators;
 import net.jqwik.api.RandomGenerator;
 import net.jqwik.api.sessions.JqwikSession;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Each of the properties P1 to P12 bites: where something is wrong on purpose that it is there to find, it fails, and says what
@@ -50,6 +51,7 @@ import org.junit.jupiter.api.Test;
 ///
 /// What is tried is drawn from a seed, so that a run is like the one before, as far as threads and clocks let it. And where
 /// nothing is wrong, on the same device that only could lie, the same tries pass.
+@Tag("long")
 public final class LeaseMutationTest {
     private static final int TRIES_MAX = 300;
     private static final int HEALTHY_TRIES = Tier.of(5, 20);

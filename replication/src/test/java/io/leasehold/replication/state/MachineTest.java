@@ -30,6 +30,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -179,6 +180,7 @@ final class MachineTest {
     }
 
     @Test
+    @Tag("long")
     void aTableThatWasSweptBeforeGivesBackWhatItNoLongerNeeds() {
         int keys = 20_000;
         IntStream.range(0, keys).forEach(key -> edit(ROOM, key, Edit.Action.WRITE, new byte[1000]));

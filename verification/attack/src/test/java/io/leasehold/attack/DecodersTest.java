@@ -28,7 +28,7 @@ final class DecodersTest {
     void whatIsNearlyRightBreaksNoPromise(Decoder decoder) throws Exception {
         for (byte[] seed : decoder.seeds()) {
             decoder.reads().read(seed.clone());
-            for (int i = 0; i < seed.length; i++) {
+            for (int i = 0; i < seed.length; i += Tier.of(1 + seed.length / 32, 1)) {
                 decoder.reads().read(Arrays.copyOf(seed, i));
                 for (byte value : new byte[] {0, 1, -1, 127, -128, (byte) (seed[i] + 1), (byte) (seed[i] ^ 0x20)}) {
                     byte[] other = seed.clone();

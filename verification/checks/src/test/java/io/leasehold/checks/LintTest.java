@@ -79,6 +79,7 @@ final class LintTest {
     private List<String> lint(List<Path> sources, String classPath, String checks) throws IOException {
         // As warnings, the findings of one file do not keep the others from being checked.
         return Javac.compile(sources, classPath, scratch, "-XDcompilePolicy=simple", "--should-stop=ifError=FLOW",
-                "-processorpath", Project.CLASS_PATH, "-Xplugin:ErrorProne -XepAllErrorsAsWarnings " + checks);
+                "--should-stop=ifNoError=FLOW", "-processorpath", Project.CLASS_PATH,
+                "-Xplugin:ErrorProne -XepAllErrorsAsWarnings " + checks);
     }
 }

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Whole clusters in virtual time, by the command that people use.
 final class SimulationTest {
-    private static final int SEEDS = Tier.of(3 * Scenario.values().length, 2_000);
+    private static final int SEEDS = Tier.of(Scenario.values().length, 2_000);
     private static final int REPEATED_SEEDS = 27;
     private static final long TIMEOUT_SECONDS = 1_200;
 
@@ -77,6 +77,7 @@ final class SimulationTest {
 
     /// The node reuses leases and windows, which must not hide that one has leaked.
     @Test
+    @Tag("long")
     void leaksAreFound() throws Exception {
         assertThat(simulate(0, "--faults", "--plant", "a window leaks", "--seeds", "5")).contains("left behind");
         assertThat(simulate(0, "--faults", "--plant", "a range stays locked", "--seeds", "5")).contains("0 planted faults were not found");

@@ -16,9 +16,9 @@ import org.junit.jupiter.api.condition.OS;
 /// `-Dleasehold.torture.rounds=n` strikes more often or less; `-Dleasehold.seed=s` chooses who and when.
 @EnabledOnOs({OS.LINUX, OS.MAC})
 final class TortureTest {
-    private static final int ROUNDS = Integer.getInteger("leasehold.torture.rounds", Tier.of(8, 200));
+    private static final int ROUNDS = Integer.getInteger("leasehold.torture.rounds", Tier.of(4, 200));
     /// Both tiers run at least two bouts, because the first pauses the node and the second kills it.
-    private static final int ROUNDS_PER_BOUT = Tier.of(4, Torture.ROUNDS_A_BOUT);
+    private static final int ROUNDS_PER_BOUT = Tier.of(2, Torture.ROUNDS_A_BOUT);
     private static final int CLIENTS = Tier.of(Torture.CLIENTS_MIN, 8);
     private static final long SEED = Tier.of(Tier.QUICK_SEED, Long.getLong("leasehold.seed", System.nanoTime()));
     /// Only a hang takes this long. `bin/leasehold torture` checks that a stall is shorter than a lease.

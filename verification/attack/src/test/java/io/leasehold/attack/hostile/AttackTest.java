@@ -7,6 +7,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -40,6 +41,7 @@ final class AttackTest {
 
     @ParameterizedTest
     @CsvSource({"WIDEN_BOUNDS,RANGES", "SKIP_INVALIDATION,KEYS"})
+    @Tag("long")
     void aDeviceThatLiesIsFoundOut(String lie, String attack) {
         int status = attack(SECONDS, SEED, "--any-speed", "--planted", lie, "--only", attack);
         assertThat(said.toString(StandardCharsets.UTF_8)).doesNotContain("accesses outside a lease 0")

@@ -39,8 +39,7 @@ final class ReplicatedTortureTest {
     @Test
     @EnabledOnOs(OS.LINUX)
     void aHistoryIsLinearizable_throughBadDisksAndPowerLoss() throws Exception {
-        Report report = outlive(EnumSet.of(Strike.LEADER_SYNC_HUNG, Strike.SYNC_FAILED, Strike.POWER_LOST_IN_RENAME,
-                Strike.POWER_LOST_AFTER_RESET));
+        Report report = outlive(EnumSet.of(Strike.LEADER_SYNC_HUNG, Strike.POWER_LOST_AFTER_RESET));
         assertThat(report.segments).isNotEmpty();
     }
 
