@@ -32,9 +32,9 @@ record Play(Scenario scenario, long seed, long operations, @Nullable Throwable f
         return new Play(scenario, seed, stage[0] == null ? 0 : Math.min(operationsMax, stage[0].operations()), failure, simulation);
     }
 
-    /// The same play with as few operations as fail.
+    /// The same play with about as few operations as fail.
     Play shortest() {
-        for (long few = 1; few < operations; few++) {
+        for (long few = 1; few < operations; few += 1 + few / 8) {
             Play shorter = of(scenario, seed, few);
             if (shorter.failure != null) {
                 return shorter;

@@ -1,5 +1,6 @@
 package io.leasehold.lease.internal.node;
 
+import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.internal.names.ReservedNames;
 import io.leasehold.lease.internal.node.call.Tenants;
 import io.leasehold.lease.internal.node.grant.NodeSession;
@@ -26,6 +27,8 @@ import java.util.function.Supplier;
 /// in a move therefore loses no write.
 final class Seals {
     private static final long TERM_NANOS = 3_000_000_000L;
+    /// A device that fails so many swaps in a row ends the node, as it does for lease words.
+    private static final int DOUBTS_MAX = 8;
 
     private final MemoryDesk desk;
     private final SessionTable sessions;
@@ -105,7 +108,7 @@ final class Seals {
             // No client may still read the old copy when another finds the new one.
             tenants.endAll(heap);
             List.copyOf(heap.spaces()).forEach(sessions::evict);
-            if (!atomics.get().compareAndSet(table.offset() + offset, request.expected(), request.word())) {
+            if (!swap(table.offset() + offset, request)) {
                 throw new RefusedException(Reason.CONFLICT, "the table no longer leads to '" + heap.name() + "'");
             }
         }
@@ -113,5 +116,18 @@ final class Seals {
         held.remove(heap);
         desk.destroy(heap);
         return new Done();
+    }
+
+    /// Nobody else changes the cell of a sealed heap, so a cell that has changed after a swap in doubt shows that this took effect.
+    private boolean swap(long offset, Forward request) {
+        for (int doubts = 0;; doubts++) {
+            try {
+                return atomics.get().compareAndSet(offset, request.expected(), request.word()) || doubts > 0;
+            } catch (OutcomeUnknownException e) {
+                if (doubts == DOUBTS_MAX) {
+                    throw e;
+                }
+            }
+        }
     }
 }
