@@ -72,7 +72,7 @@ enum Fault {
     A_SEAL_EVICTS_NO_WRITER(Scenario.MOVES, "lease.internal.node.SessionTable", "evictWriters", "revoke", SKIPPED),
     A_SEAL_ADMITS_NEW_WRITERS(Scenario.MOVES, "lease.internal.node.LeaseRules", "checkHeapRule", "isSealed", SKIPPED),
     A_SEAL_STOPS_NO_CALL(Scenario.MOVES, "lease.internal.node.Seals", "begin", "endAll", SKIPPED),
-    A_LAPSED_SEAL_STILL_FORWARDS(Scenario.MOVES, "lease.internal.node.Seals", "end", "remove", SKIPPED),
+    A_LAPSED_SEAL_STAYS(Scenario.MOVES, "lease.internal.node.Seals", "end", "remove", SKIPPED),
     A_MOVE_LEAVES_NO_ADDRESS(Scenario.MOVES, "lease.internal.node.Seals", "swap", "compareAndSet", SKIPPED_AS_TRUE),
     STRAY_COPIES_STAY(Scenario.MOVES, "structures.internal.map.Balancer", "forEachMap", "discardStrays", SKIPPED),
     EACH_CREATOR_WINS(Scenario.MOVES, "lease.Catalogue", "swap", "compareAndSwap", SKIPPED),

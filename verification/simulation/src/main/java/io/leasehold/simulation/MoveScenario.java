@@ -22,6 +22,8 @@ final class MoveScenario {
     private static final int FEW_KEYS = 4;
     /// A move takes as long as many operations, so clients rest now and then for up to this long.
     private static final long REST_MAX_NANOS = 20_000_000;
+    private static final long BEYOND_A_SEAL_NANOS = 3_300_000_000L;
+    private static final int OPERATIONS_BEFORE_PAUSE_MAX = 150;
     /// The heap whose suffix is all zeros has a copy of the table.
     private static final Pattern PARTITION = Pattern.compile(".*~(?!0{16})\\p{XDigit}{16}");
 
@@ -47,8 +49,21 @@ final class MoveScenario {
             stage.play(stage.client("mover"), mover -> strictly(() -> operator(mover).move(MapScenario.NAME,
                     mover.chance.nextInt(partitions), mover.chance.nextInt(NODES))));
         }
+        if (stage.chance().nextInt(4) == 0) {
+            outlastSeal(stage.clients().getLast());
+        }
         map.finish(deathsMax);
         requireNoStrays();
+    }
+
+    /// Random pauses rarely begin under a seal and outlast it.
+    private void outlastSeal(Client mover) {
+        long operations = stage.chance().nextLong(OPERATIONS_BEFORE_PAUSE_MAX);
+        stage.await("some operations", () -> stage.operations() > operations || !stage.goesOn());
+        LockSupport.parkNanos(stage.chance().nextLong(REST_MAX_NANOS));
+        mover.process.stop();
+        LockSupport.parkNanos(BEYOND_A_SEAL_NANOS);
+        mover.process.resume();
     }
 
     private void use(Client client) {
