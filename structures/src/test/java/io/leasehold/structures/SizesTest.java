@@ -52,7 +52,7 @@ final class SizesTest {
             }
             long before = deployment.heapBytes();
             RemoteHashMap.open(session, "usual", Codec.INT, Codec.INT).put(1, 1);
-            assertThat(deployment.heapBytes() - before).as("15 partitions in a cluster").isLessThan(15 * 24L << 10);
+            assertThat(deployment.heapBytes() - before).as("15 partitions in a cluster").isLessThan(15 * (24L << 10));
         }
     }
 
