@@ -2,6 +2,8 @@ package io.leasehold.trials.turnover;
 
 import com.google.common.base.Splitter;
 import com.google.common.base.Verify;
+import io.leasehold.lease.NameEntry;
+import io.leasehold.lease.Session;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.MapBuilder;
@@ -13,6 +15,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 
 /// Keeps a cluster under load while `test-cluster/turnover.sh` replaces its nodes. No node fails, so no operation may.
 ///
@@ -27,6 +30,8 @@ public final class TurnoverMain {
     private static final int REPLICAS = 3;
     private static final int PARTITIONS = 15;
     private static final double DEVIATION_MAX = 0.25;
+    /// The heap whose suffix is all zeros has a copy of the table.
+    private static final Pattern PARTITION = Pattern.compile(".*~(?!0{16})\\p{XDigit}{16}");
 
     private final boolean isDurable;
     private final RemoteHashMap<Integer, String> busy;
@@ -90,8 +95,17 @@ public final class TurnoverMain {
                 loads.put(member.node(), member.replicas().stream().mapToLong(Members.Replica::storedBytes).sum());
             }
         } else {
-            client.session().usage().forEach(usage -> loads.put(usage.node(), usage.heapBytes()));
+            client.session().nodes().forEach(node -> loads.put(node, storedBytes(client.session().on(node))));
         }
         return loads;
+    }
+
+    /// Reads a node's partitions. The size of their heaps says little, because chunks double and hold overwritten blocks.
+    private static long storedBytes(Session node) {
+        return node.names().stream().map(NameEntry::name).filter(PARTITION.asMatchPredicate()).mapToLong(name -> {
+            try (RemoteHashMap<Integer, String> partition = RemoteHashMap.open(node, name, Codec.INT, Codec.UTF_8)) {
+                return partition.values().stream().mapToLong(value -> Integer.BYTES + value.length()).sum();
+            }
+        }).sum();
     }
 }
