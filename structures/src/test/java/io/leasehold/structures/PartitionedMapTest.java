@@ -125,7 +125,7 @@ final class PartitionedMapTest {
 
     static Stream<Arguments> paths() {
         return Stream.of(Arguments.of(Link.TCP, AccessPath.AUTOMATIC), Arguments.of(Link.TCP, AccessPath.ONE_SIDED),
-                Arguments.of(Link.SHARED_MEMORY, AccessPath.AUTOMATIC), Arguments.of(Link.LOCAL, AccessPath.ONE_SIDED))
+                Arguments.of(Link.SHARED_MEMORY, AccessPath.AUTOMATIC), Arguments.of(Link.SHARED_MEMORY, AccessPath.ONE_SIDED))
                 .limit(Tier.of(1, 4));
     }
 
