@@ -1,5 +1,6 @@
 package io.leasehold.structures;
 
+import io.leasehold.structures.internal.value.EvolvingCodec;
 import java.lang.foreign.MemorySegment;
 import java.util.List;
 import java.util.Map;
@@ -55,19 +56,33 @@ public interface Codec<T> {
         return RecordForms.codecOf(type);
     }
 
+    /// A codec for a record that may gain, lose and reorder components, as may the records in it, while old and new releases of an
+    /// application share a structure. It takes the types that [#ofRecord] takes, and its name depends only on the record's simple name.
+    ///
+    /// Components are matched by name. One that is not stored becomes an empty `Optional`, collection or array, zero, `false`, or else
+    /// `null`. One that the record lacks is skipped, and so **is lost if the value is written back**. Decoding a component that was stored
+    /// with another type throws an [IllegalArgumentException] that names it.
+    ///
+    /// Maps refuse this codec for their keys, because the bytes of a value differ between releases.
+    ///
+    /// @throws IllegalArgumentException naming the component that cannot be stored, or the package that its module must open
+    static <R extends Record> Codec<R> ofEvolvingRecord(Class<R> type) {
+        return RecordForms.evolvingCodecOf(type);
+    }
+
     /// A codec for lists without `null`. Decoded lists are unmodifiable.
     static <E> Codec<List<E>> listOf(Codec<E> elements) {
-        return Form.of(elements).list().toCodec();
+        return EvolvingCodec.inherit(Form.of(elements).list().toCodec(), elements);
     }
 
     /// A codec for sets without `null`. It sorts the elements by their bytes, so equal sets have equal bytes.
     static <E> Codec<Set<E>> setOf(Codec<E> elements) {
-        return Form.of(elements).set().toCodec();
+        return EvolvingCodec.inherit(Form.of(elements).set().toCodec(), elements);
     }
 
     /// A codec for maps without `null`. It sorts the entries by their bytes, so equal maps have equal bytes.
     static <K, V> Codec<Map<K, V>> mapOf(Codec<K> keys, Codec<V> values) {
-        return Form.of(keys).mapTo(Form.of(values)).toCodec();
+        return EvolvingCodec.inherit(Form.of(keys).mapTo(Form.of(values)).toCodec(), keys, values);
     }
 
     /// A codec that passes the stored bytes of the codec `name` through, for tools that copy or show any structure.

@@ -1,5 +1,6 @@
 package io.leasehold.structures;
 
+import com.google.common.base.Preconditions;
 import io.leasehold.structures.internal.memory.LittleEndian;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -58,6 +59,25 @@ public final class CodecInput {
     /// Takes a length and a string of that many bytes of UTF-8.
     public String getString() {
         return new String(getBytes(), StandardCharsets.UTF_8);
+    }
+
+    /// Takes a count or a length in the shortest unsigned LEB128, and refuses one that exceeds the bytes left.
+    int getVarintSize() {
+        long size = 0;
+        for (int shift = 0; shift < Integer.SIZE; shift += 7) {
+            byte part = getByte();
+            size |= (part & 0x7fL) << shift;
+            if (part >= 0) {
+                Preconditions.checkArgument(part != 0 || shift == 0, "a size is not in its shortest form");
+                Preconditions.checkArgument(size <= remaining(), "a size of %s exceeds the %s bytes left", size, remaining());
+                return Math.toIntExact(size);
+            }
+        }
+        throw new IllegalArgumentException("a size has more than 5 bytes");
+    }
+
+    void skip(int count) {
+        position += count;
     }
 
     byte[] lastTaken(long count) {

@@ -77,6 +77,17 @@ public final class CodecOutput {
         return putBytes(value.getBytes(StandardCharsets.UTF_8));
     }
 
+    /// Inserts a number that is not negative before the byte `at`, as unsigned LEB128. So a length can precede what was written first.
+    void insertVarint(int at, int value) {
+        int width = Math.ceilDiv(Integer.SIZE - Integer.numberOfLeadingZeros(value | 1), 7);
+        reserve(width);
+        System.arraycopy(bytes, at, bytes, at + width, size - at);
+        size += width;
+        for (int i = 0; i < width; i++) {
+            bytes[at + i] = (byte) ((value >>> (7 * i)) | (i < width - 1 ? 0x80 : 0));
+        }
+    }
+
     int size() {
         return size;
     }

@@ -4,6 +4,7 @@ import com.google.common.base.Preconditions;
 import com.google.common.base.Throwables;
 import com.google.common.collect.Maps;
 import com.google.common.reflect.TypeToken;
+import io.leasehold.structures.internal.value.EvolvingCodec;
 import java.lang.reflect.AccessibleObject;
 import java.lang.reflect.Array;
 import java.lang.reflect.Constructor;
@@ -31,8 +32,15 @@ final class RecordForms {
     private static final ClassValue<Codec<?>> CODECS = new ClassValue<>() {
         @Override
         protected Codec<?> computeValue(Class<?> type) {
-            Form form = new RecordForms().record(TypeToken.of(type));
+            Form form = new RecordForms(false).record(TypeToken.of(type));
             return form.toCodec(form.digestName(type.getSimpleName()));
+        }
+    };
+    private static final ClassValue<Codec<?>> EVOLVING_CODECS = new ClassValue<>() {
+        @Override
+        protected Codec<?> computeValue(Class<?> type) {
+            Form form = new RecordForms(true).record(TypeToken.of(type));
+            return new EvolvingCodec<>(new Form("evolving:" + type.getSimpleName(), form.writer(), form.reader()).toCodec());
         }
     };
     /// Records nest no deeper, in a value or in a type.
@@ -40,6 +48,7 @@ final class RecordForms {
 
     /// The records whose forms are being derived, the outermost first. A component may refer to any of them.
     private final List<Enclosing> enclosing = new ArrayList<>();
+    private final boolean isEvolving;
 
     private record Enclosing(TypeToken<?> type, AtomicReference<@Nullable Form> form) {
         Form finished() {
@@ -47,13 +56,47 @@ final class RecordForms {
         }
     }
 
-    private RecordForms() {
+    /// How the components of a record lie in its bytes. The arrays hold their values in the order of declaration.
+    interface Layout {
+        void write(@Nullable Object[] values, CodecOutput out);
+
+        @Nullable Object[] read(CodecInput in);
+    }
+
+    private record InOrder(List<Form> parts) implements Layout {
+        @Override
+        public void write(@Nullable Object[] values, CodecOutput out) {
+            for (int i = 0; i < values.length; i++) {
+                parts.get(i).writer().accept(values[i], out);
+            }
+        }
+
+        @Override
+        public @Nullable Object[] read(CodecInput in) {
+            @Nullable Object[] values = new Object[parts.size()];
+            for (int i = 0; i < values.length; i++) {
+                values[i] = parts.get(i).reader().apply(in);
+            }
+            return values;
+        }
+    }
+
+    private RecordForms(boolean isEvolving) {
+        this.isEvolving = isEvolving;
+    }
+
+    static <R extends Record> Codec<R> codecOf(Class<R> type) {
+        return derived(type, CODECS);
+    }
+
+    static <R extends Record> Codec<R> evolvingCodecOf(Class<R> type) {
+        return derived(type, EVOLVING_CODECS);
     }
 
     @SuppressWarnings("unchecked") // The codec was derived from that class.
-    static <R extends Record> Codec<R> codecOf(Class<R> type) {
+    private static <R extends Record> Codec<R> derived(Class<R> type, ClassValue<Codec<?>> codecs) {
         Preconditions.checkArgument(type.isRecord(), "%s is no record", type.getName());
-        return (Codec<R>) CODECS.get(type);
+        return (Codec<R>) codecs.get(type);
     }
 
     private Form of(TypeToken<?> type, String place) {
@@ -78,7 +121,7 @@ final class RecordForms {
         if (raw == Map.class) {
             return argument(type, 0, place).mapTo(argument(type, 1, place)).nullable();
         }
-        Preconditions.checkArgument(raw == Optional.class, "%s has the type %s, which Codec.ofRecord cannot store. It takes primitives,"
+        Preconditions.checkArgument(raw == Optional.class, "%s has the type %s, which a record's codec cannot store. It takes primitives,"
                 + " strings, numbers, UUIDs, java.time, enums, records, arrays, List, Set, Map and Optional", place, type);
         Form value = argument(type, 0, place);
         return Form.of("optional<" + value.shape() + ">", Optional.class, (optional, out) -> value.writer().accept(orNull(optional), out),
@@ -97,10 +140,11 @@ final class RecordForms {
     }
 
     /// By name, so constants may be added and reordered.
-    private static Form constant(Class<?> type) {
+    private Form constant(Class<?> type) {
         Map<String, ? extends Enum<?>> byName = Maps.uniqueIndex(
                 Stream.of(type.getEnumConstants()).<Enum<?>>map(one -> (Enum<?>) one).toList(), Enum::name);
-        return Form.of("enum " + type.getSimpleName(), Object.class, (value, out) -> out.putString(((Enum<?>) type.cast(value)).name()),
+        String shape = isEvolving ? "enum" : "enum " + type.getSimpleName();
+        return Form.of(shape, Object.class, (value, out) -> out.putString(((Enum<?>) type.cast(value)).name()),
                 in -> {
                     String name = ScalarForms.getText(in);
                     Preconditions.checkArgument(byName.containsKey(name), "%s has no constant %s", type.getName(), name);
@@ -123,7 +167,8 @@ final class RecordForms {
         for (int depth = 0; depth < enclosing.size(); depth++) {
             Enclosing outer = enclosing.get(depth);
             if (outer.type.equals(type)) {
-                return new Form("^" + depth, (value, out) -> outer.finished().writer().accept(value, out),
+                return new Form(isEvolving ? TaggedComponents.SHAPE : "^" + depth,
+                        (value, out) -> outer.finished().writer().accept(value, out),
                         in -> outer.finished().reader().apply(in));
             }
         }
@@ -139,8 +184,9 @@ final class RecordForms {
             shape.add(component.getName() + ":" + parts.getLast().shape());
         }
         Constructor<?> canonical = opened(canonicalConstructor(raw), raw);
-        Form form = Form.of(shape.toString(), Object.class, (value, out) -> write(value, accessors, parts, out),
-                in -> read(canonical, parts, in));
+        Layout layout = isEvolving ? new TaggedComponents(type, parts) : new InOrder(parts);
+        Form form = Form.of(isEvolving ? TaggedComponents.SHAPE : shape.toString(), Object.class,
+                (value, out) -> write(value, accessors, layout, out), in -> read(canonical, layout, in));
         enclosing.removeLast().form.set(form);
         return form;
     }
@@ -160,24 +206,23 @@ final class RecordForms {
         return member;
     }
 
-    private static void write(Object value, List<Method> accessors, List<Form> parts, CodecOutput out) {
+    private static void write(Object value, List<Method> accessors, Layout layout, CodecOutput out) {
         Preconditions.checkArgument(++out.depth <= DEPTH_MAX, "the value has records nested deeper than %s", DEPTH_MAX);
+        @Nullable Object[] components = new Object[accessors.size()];
         try {
-            for (int i = 0; i < parts.size(); i++) {
-                parts.get(i).writer().accept(accessors.get(i).invoke(value), out);
+            for (int i = 0; i < components.length; i++) {
+                components[i] = accessors.get(i).invoke(value);
             }
         } catch (ReflectiveOperationException e) {
             throw unwrapped(e);
         }
+        layout.write(components, out);
         out.depth--;
     }
 
-    private static Object read(Constructor<?> canonical, List<Form> parts, CodecInput in) {
+    private static Object read(Constructor<?> canonical, Layout layout, CodecInput in) {
         Preconditions.checkArgument(++in.depth <= DEPTH_MAX, "records are nested deeper than %s", DEPTH_MAX);
-        @Nullable Object[] components = new Object[parts.size()];
-        for (int i = 0; i < components.length; i++) {
-            components[i] = parts.get(i).reader().apply(in);
-        }
+        @Nullable Object[] components = layout.read(in);
         in.depth--;
         try {
             return canonical.newInstance(components);

@@ -89,11 +89,11 @@ final class ScalarForms {
         return FORMS.get(type);
     }
 
-    private static void putShort(short value, CodecOutput out) {
+    static void putShort(short value, CodecOutput out) {
         out.putByte((byte) value).putByte((byte) (value >> Byte.SIZE));
     }
 
-    private static short getShort(CodecInput in) {
+    static short getShort(CodecInput in) {
         return (short) (Byte.toUnsignedInt(in.getByte()) | in.getByte() << Byte.SIZE);
     }
 

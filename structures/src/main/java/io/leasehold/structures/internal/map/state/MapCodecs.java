@@ -2,6 +2,7 @@ package io.leasehold.structures.internal.map.state;
 
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.internal.map.layout.KeyValueBlock;
+import io.leasehold.structures.internal.value.EvolvingCodec;
 import java.lang.foreign.MemorySegment;
 
 /// The codecs of a map, with the ids that its blocks carry.
@@ -20,6 +21,7 @@ public record MapCodecs<K, V>(Codec<K> keys, Codec<V> values, short keyId, short
     }
 
     public static <K, V> MapCodecs<K, V> of(Codec<K> keys, Codec<V> values) {
+        EvolvingCodec.refuseForKeys(keys);
         return new MapCodecs<>(keys, values, KeyValueBlock.codecId(keys.name()), KeyValueBlock.codecId(values.name()));
     }
 
