@@ -1,6 +1,5 @@
 package io.leasehold.structures;
 
-import io.leasehold.structures.internal.value.EvolvingCodec;
 import java.lang.foreign.MemorySegment;
 import java.util.List;
 import java.util.Map;
@@ -72,17 +71,17 @@ public interface Codec<T> {
 
     /// A codec for lists without `null`. Decoded lists are unmodifiable.
     static <E> Codec<List<E>> listOf(Codec<E> elements) {
-        return EvolvingCodec.inherit(Form.of(elements).list().toCodec(), elements);
+        return StandardCodecs.Evolving.inherit(Form.of(elements).list().toCodec(), elements);
     }
 
     /// A codec for sets without `null`. It sorts the elements by their bytes, so equal sets have equal bytes.
     static <E> Codec<Set<E>> setOf(Codec<E> elements) {
-        return EvolvingCodec.inherit(Form.of(elements).set().toCodec(), elements);
+        return StandardCodecs.Evolving.inherit(Form.of(elements).set().toCodec(), elements);
     }
 
     /// A codec for maps without `null`. It sorts the entries by their bytes, so equal maps have equal bytes.
     static <K, V> Codec<Map<K, V>> mapOf(Codec<K> keys, Codec<V> values) {
-        return EvolvingCodec.inherit(Form.of(keys).mapTo(Form.of(values)).toCodec(), keys, values);
+        return StandardCodecs.Evolving.inherit(Form.of(keys).mapTo(Form.of(values)).toCodec(), keys, values);
     }
 
     /// A codec that passes the stored bytes of the codec `name` through, for tools that copy or show any structure.

@@ -4,7 +4,6 @@ import com.google.common.base.Preconditions;
 import com.google.common.base.Throwables;
 import com.google.common.collect.Maps;
 import com.google.common.reflect.TypeToken;
-import io.leasehold.structures.internal.value.EvolvingCodec;
 import java.lang.reflect.AccessibleObject;
 import java.lang.reflect.Array;
 import java.lang.reflect.Constructor;
@@ -40,7 +39,7 @@ final class RecordForms {
         @Override
         protected Codec<?> computeValue(Class<?> type) {
             Form form = new RecordForms(true).record(TypeToken.of(type));
-            return new EvolvingCodec<>(new Form("evolving:" + type.getSimpleName(), form.writer(), form.reader()).toCodec());
+            return new StandardCodecs.Evolving<>(new Form("evolving:" + type.getSimpleName(), form.writer(), form.reader()).toCodec());
         }
     };
     /// Records nest no deeper, in a value or in a type.

@@ -2,12 +2,14 @@ package io.leasehold.structures;
 
 import io.leasehold.structures.internal.memory.LittleEndian;
 import io.leasehold.structures.internal.value.CodecName;
+import io.leasehold.structures.internal.value.EvolvingCodec;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.charset.StandardCharsets;
 import java.util.UUID;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /// The codecs that [Codec] offers.
 final class StandardCodecs {
@@ -130,6 +132,34 @@ final class StandardCodecs {
             CodecOutput output = new CodecOutput();
             writer.accept(value, output);
             return output;
+        }
+    }
+
+    /// Marks a codec that holds an evolving record.
+    record Evolving<T>(Codec<T> codec) implements Codec<T>, EvolvingCodec {
+        /// Marks `whole` if one of the codecs that it is made of is marked.
+        static <T> Codec<T> inherit(Codec<T> whole, Codec<?>... parts) {
+            return Stream.of(parts).anyMatch(EvolvingCodec.class::isInstance) ? new Evolving<>(whole) : whole;
+        }
+
+        @Override
+        public String name() {
+            return codec.name();
+        }
+
+        @Override
+        public int encodedBytes(T value) {
+            return codec.encodedBytes(value);
+        }
+
+        @Override
+        public void encode(T value, MemorySegment into) {
+            codec.encode(value, into);
+        }
+
+        @Override
+        public T decode(MemorySegment from) {
+            return codec.decode(from);
         }
     }
 }

@@ -1,5 +1,6 @@
 package io.leasehold.structures.internal.map.state;
 
+import com.google.common.base.Preconditions;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.internal.map.layout.KeyValueBlock;
 import io.leasehold.structures.internal.value.EvolvingCodec;
@@ -21,7 +22,8 @@ public record MapCodecs<K, V>(Codec<K> keys, Codec<V> values, short keyId, short
     }
 
     public static <K, V> MapCodecs<K, V> of(Codec<K> keys, Codec<V> values) {
-        EvolvingCodec.refuseForKeys(keys);
+        Preconditions.checkArgument(!(keys instanceof EvolvingCodec), "the codec '%s' cannot encode keys, because a release with other"
+                + " components would not find them; use Codec.ofRecord for keys", keys.name());
         return new MapCodecs<>(keys, values, KeyValueBlock.codecId(keys.name()), KeyValueBlock.codecId(values.name()));
     }
 
