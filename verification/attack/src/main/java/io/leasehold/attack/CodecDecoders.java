@@ -51,6 +51,12 @@ final class CodecDecoders {
     record Link(@Nullable Link next) {
     }
 
+    record Earlier(int count, String dropped, Set<Link> links) {
+    }
+
+    record Later(Set<Link> links, Optional<String> note, Map<DayOfWeek, List<Earlier>> history, int count) {
+    }
+
     private CodecDecoders() {
     }
 
@@ -71,11 +77,22 @@ final class CodecDecoders {
                         List.of("a", ""), Set.of(Set.of(), Set.of((short) 1, (short) 2)),
                         Map.of("a", Optional.empty(), "b", Optional.of(new Link(null))))),
                 of("codec of nested records", Codec.ofRecord(Link.class), deepest),
+                evolving(),
                 of("codec of a list", Codec.listOf(Codec.listOf(Codec.UTF_8)), List.of(List.of("zoë", ""), List.of())),
                 // The second seed is out of order, and the third has an element with a surplus byte.
                 of("codec of a set", Codec.setOf(Codec.INT), Set.of(1, 2, -1), "0200000004000000020000000400000001000000",
                         "01000000050000000100000000"),
                 of("codec of a map", Codec.mapOf(Codec.UUID_16, Codec.LONG), Map.of(new UUID(1, 2), 3L, new UUID(4, 5), 6L)));
+    }
+
+    /// A value has a form for each release, so it need only survive being written again.
+    private static Decoder evolving() {
+        Codec<Later> codec = Codec.ofEvolvingRecord(Later.class);
+        Earlier earlier = new Earlier(1, "x".repeat(130), Set.of(new Link(null), new Link(new Link(null))));
+        Later later = new Later(Set.of(), Optional.of("zoë"), Map.of(DayOfWeek.MONDAY, List.of(earlier)), 2);
+        return new Decoder("codec of an evolving record", bytes -> decoded(codec, bytes).ifPresent(value -> promise(
+                decoded(codec, encoded(codec, value)).equals(Optional.of(value)), "a value comes back, and this does not: " + value)),
+                List.of(encoded(codec, later), encoded(Codec.ofEvolvingRecord(Earlier.class), earlier)));
     }
 
     private static <T> Decoder of(String name, Codec<T> codec, T seed, String... hexSeeds) {
@@ -91,13 +108,16 @@ final class CodecDecoders {
 
     /// A map would list a key of a second form, and then neither find nor remove it.
     private static <T> void value(Codec<T> codec, byte[] bytes) {
-        T value;
+        decoded(codec, bytes).ifPresent(
+                value -> promise(Arrays.equals(encoded(codec, value), bytes), "each value has one form, and this has two: " + value));
+    }
+
+    private static <T> Optional<T> decoded(Codec<T> codec, byte[] bytes) {
         try {
-            value = codec.decode(MemorySegment.ofArray(bytes));
+            return Optional.of(codec.decode(MemorySegment.ofArray(bytes)));
         } catch (IllegalArgumentException e) {
             promise(String.valueOf(e.getMessage()).contains(codec.name()), "a refusal names the codec, and this does not: " + e);
-            return;
+            return Optional.empty();
         }
-        promise(Arrays.equals(encoded(codec, value), bytes), "each value has one form, and this has two: " + value);
     }
 }
