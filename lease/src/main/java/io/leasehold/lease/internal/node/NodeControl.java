@@ -83,7 +83,7 @@ public final class NodeControl implements ControlLoop.Turns {
         servers = new Servers(options, fabric, memory, rules, loop);
         tenants = new Tenants(options, epoch, fabric, memory, loop::tell, wheel);
         memory.onIdentify(new UnusedLocks(memory, wheel, clock, wallClock)::opened);
-        memory.onDestroy(tenants::endAll);
+        memory.onDestroy(tenants::discard);
         NodeCalls calls = new NodeCalls(options, fabric, replication, tenants, memory::permitCalls, loop::tell, closer);
         sessions = new SessionTable(options, epoch, fabric, wheel, servers, memory, calls, closer, loop::tell);
         reports = new NodeReports(options, epoch, fabric.backing(), sessions, servers, memory);

@@ -12,7 +12,7 @@ public final class StreamFrames {
     public static final int REQUEST_HEADER_BYTES = Integer.BYTES + Long.BYTES;
     public static final int RESPONSE_HEADER_BYTES = Integer.BYTES;
     public static final int REQUEST_BYTES_MAX = ResidentCaller.REQUEST_BYTES_MAX;
-    public static final int RESPONSE_BYTES_MAX = 2 * REQUEST_BYTES_MAX;
+    public static final int RESPONSE_BYTES_MAX = 3 << 20;
 
     private StreamFrames() {
     }

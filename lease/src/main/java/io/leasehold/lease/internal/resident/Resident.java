@@ -7,6 +7,15 @@ public interface Resident {
     /// Makes the state of one session, on the control thread.
     Client admit();
 
+    /// Whether it has state that the heap lacks, so that the node keeps it after its last client.
+    default boolean isStateful() {
+        return false;
+    }
+
+    /// Ends it, after its last client.
+    default void close() {
+    }
+
     /// The state of one session. Its two short methods may run while [#serve] waits within [ResidentMemory#reserve] or
     /// [ResidentMemory#pause].
     interface Client {

@@ -1,12 +1,15 @@
 package io.leasehold.structures.internal.handle;
 
+import com.google.common.base.Preconditions;
 import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.internal.resident.ResidentCaller;
 import io.leasehold.structures.AccessPath;
+import io.leasehold.structures.internal.memory.Access;
 import io.leasehold.structures.internal.memory.Memory;
+import io.leasehold.structures.internal.memory.StaleAccess;
 import io.leasehold.structures.internal.memory.leased.LeasedMemory;
 import io.leasehold.structures.internal.retry.Deadline;
 import io.leasehold.structures.internal.retry.TimeLimit;
@@ -14,6 +17,7 @@ import java.lang.System.Logger.Level;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.Objects;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -23,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// By default a handle calls wherever its session has a stream, except that over shared memory a handle that only reads single keys
 /// does so one-sidedly. A call is only a shortcut: whatever fails without effect is left to the one-sided engine, which waits, sweeps and
-/// reports.
+/// reports. The exception is the [required][#required] link of a structure that only the node writes.
 public final class CallLink {
     private static final System.Logger LOG = System.getLogger(CallLink.class.getName());
     /// The first call may have to connect, so a handle that is hardly used makes none, unless another has connected.
@@ -41,6 +45,7 @@ public final class CallLink {
     private final AccessPath path;
     private final byte[] description;
     private final TimeLimit timeout;
+    private final boolean isRequired;
     /// `null` if the attachment makes no calls.
     private final @Nullable Route route;
 
@@ -58,20 +63,44 @@ public final class CallLink {
     /// @param timeout of the handle
     /// @throws IllegalArgumentException if `path` forces calls that this memory cannot make
     public CallLink(Memory memory, AccessPath path, byte[] description, TimeLimit timeout) {
+        this(memory, path, description, timeout, false);
+    }
+
+    private CallLink(Memory memory, AccessPath path, byte[] description, TimeLimit timeout, boolean isRequired) {
+        this.isRequired = isRequired;
         this.path = path;
         this.description = description;
         this.timeout = timeout;
-        ResidentCaller caller = path != AccessPath.ONE_SIDED && memory instanceof LeasedMemory leased ? leased.caller() : null;
+        ResidentCaller caller = isRequired || path != AccessPath.ONE_SIDED ? callerOf(memory) : null;
         if (caller == null && isForced()) {
             throw new IllegalArgumentException("AccessPath.CALLS needs Protection.STRUCTURE and a node that is newer than 0.1.0. In a "
                     + "cluster it needs nodes that are newer than 0.2.0, and a map must be partitioned");
         }
-        route = caller != null && (isForced() || caller.hasStream()) ? new Route((LeasedMemory) memory, caller) : null;
+        route = caller != null && (isRequired || isForced() || caller.hasStream()) ? new Route((LeasedMemory) memory, caller) : null;
+    }
+
+    private static @Nullable ResidentCaller callerOf(Memory memory) {
+        return memory instanceof LeasedMemory leased ? leased.caller() : null;
+    }
+
+    /// Creates a link that calls on every fabric. `readPath` decides only what [#isReady] says.
+    ///
+    /// @throws IllegalArgumentException as [#requireEngine] does
+    public static CallLink required(Memory memory, AccessPath readPath, byte[] description, TimeLimit timeout) {
+        requireEngine(memory);
+        return new CallLink(memory, readPath, description, timeout, true);
+    }
+
+    /// Throws [IllegalArgumentException] unless the node can run all operations on `memory`.
+    public static void requireEngine(Memory memory) {
+        ResidentCaller caller = callerOf(memory);
+        Preconditions.checkArgument(caller != null && caller.hasEngine(), "only the node writes this structure, so it needs"
+                + " Protection.STRUCTURE and nodes that are newer than 0.2.0. In a cluster a map must be partitioned");
     }
 
     /// The link of the next attachment.
     public CallLink on(Memory memory) {
-        return new CallLink(memory, path, description, timeout);
+        return new CallLink(memory, path, description, timeout, isRequired);
     }
 
     public boolean isForced() {
@@ -90,7 +119,7 @@ public final class CallLink {
 
     /// Counts operations, and returns whether they should be called.
     public boolean isReady(boolean writes, int operations) {
-        return route != null && route.isReady(writes, operations);
+        return route != null && route.isShortcut && route.isReady(writes, operations);
     }
 
     /// A request that has room for its header before the position, and for `bytes` of operations behind it.
@@ -104,6 +133,38 @@ public final class CallLink {
     /// @throws OutcomeUnknownException if they may have taken effect
     public @Nullable ByteBuffer call(ByteBuffer request, boolean isUpdate) {
         return route == null ? null : route.call(request, isUpdate);
+    }
+
+    /// Has the node open a handle for a required link, in place of [#isReady], and returns whether there is one.
+    public boolean open() {
+        return Objects.requireNonNull(route).openNow();
+    }
+
+    /// As [#call] on a required link, again and again until the node has run the operations or the handle's timeout has passed.
+    public ByteBuffer insist(String what, ByteBuffer request, boolean isUpdate) {
+        Deadline deadline = null;
+        for (int declines = 0;; declines++) {
+            ByteBuffer results = open() ? call(request, isUpdate) : null;
+            if (results != null) {
+                return results;
+            }
+            deadline = deadline != null ? deadline : timeout.start(Objects.requireNonNull(route).memory, what);
+            afterDecline(declines, deadline);
+        }
+    }
+
+    /// Comes between two attempts on a required link. A one-sided read reports an outage, a destroy or a refusal as all structures do.
+    public void afterDecline(int declines, Deadline deadline) {
+        Memory memory = Objects.requireNonNull(route).memory;
+        try (Access access = memory.access()) {
+            long _ = access.readWordNow(memory.root());
+        } catch (StaleAccess _) {
+            // The next read has a new lease.
+        }
+        if (deadline.isOver()) {
+            throw deadline.conflict("the node keeps declining it", null);
+        }
+        memory.backOff(declines, REPEAT_PAUSE_MIN_NANOS, REPEAT_PAUSE_MAX_NANOS);
     }
 
     /// The `Access.since()` from which the client may rely on the addresses that a call returns which it makes now.
@@ -129,6 +190,7 @@ public final class CallLink {
         final LeasedMemory memory;
         final ResidentCaller caller;
         final boolean hasEngine;
+        final boolean isShortcut;
         final boolean callsAllReads;
         /// How many operations are still to run one-sidedly.
         final AtomicInteger skipped;
@@ -145,6 +207,7 @@ public final class CallLink {
             this.memory = memory;
             this.caller = caller;
             hasEngine = caller.hasEngine();
+            isShortcut = isForced() || (path == AccessPath.AUTOMATIC && caller.hasStream());
             skipped = new AtomicInteger(caller.isStreaming() ? 0 : OPERATIONS_BEFORE_OPEN);
             callsAllReads = isForced() || memory.rootHeap().prefersCalls();
         }
@@ -159,10 +222,15 @@ public final class CallLink {
             if (!isForced() && skipped.get() > 0 && skipped.addAndGet(-operations) >= 0) {
                 return false;
             }
-            if (handle.get() == 0 && isForced()) {
-                opening.acquireUninterruptibly();
+            if (handle.get() == 0 && !isForced() && opening.tryAcquire()) {
                 open();
-            } else if (handle.get() == 0 && opening.tryAcquire()) {
+            }
+            return isForced() ? openNow() : handle.get() != 0;
+        }
+
+        boolean openNow() {
+            if (handle.get() == 0) {
+                opening.acquireUninterruptibly();
                 open();
             }
             return handle.get() != 0;

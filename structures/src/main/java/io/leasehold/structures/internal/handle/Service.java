@@ -12,4 +12,12 @@ public interface Service {
     /// @throws io.leasehold.lease.internal.resident.Declined only if nothing has changed
     /// @throws java.nio.BufferUnderflowException if the operations are cut short; then nothing has changed either
     void serve(ByteBuffer operations, boolean mayWrite, GrowingBuffer results);
+
+    /// Whether it has state on the Java heap, which the node then keeps for as long as the structure lives; see [JavaHeapShare].
+    default boolean isStateful() {
+        return false;
+    }
+
+    default void close() {
+    }
 }

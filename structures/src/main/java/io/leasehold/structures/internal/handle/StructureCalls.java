@@ -47,8 +47,8 @@ public final class StructureCalls {
     public static final int LANES = 256;
     /// Longer entries and elements go one-sidedly: their transfer outweighs the round trips, and the node would have to buffer them.
     public static final int ENTRY_BYTES_MAX = 16 << 10;
-    /// A batch of the longest entries fits twice.
-    public static final int REQUEST_BYTES_MAX = 2 << 20;
+    /// A batch that ends with two values of 1 MiB fits.
+    public static final int REQUEST_BYTES_MAX = 3 << 20;
 
     private StructureCalls() {
     }

@@ -2,6 +2,7 @@ package io.leasehold.structures.internal.provider;
 
 import io.leasehold.lease.internal.resident.Declined;
 import io.leasehold.lease.internal.resident.GrowingBuffer;
+import io.leasehold.lease.internal.resident.Resident;
 import io.leasehold.lease.internal.resident.ResidentMemory;
 import io.leasehold.structures.internal.handle.Service;
 import io.leasehold.structures.internal.handle.StructureCalls;
@@ -11,18 +12,38 @@ import java.lang.System.Logger.Level;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.Objects;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// The structure in one heap. Its first client opens the [Service], and all others share that. One thread at a time uses it.
-final class ServedStructure {
+final class ServedStructure implements Resident {
     private static final System.Logger LOG = System.getLogger(ServedStructure.class.getName());
 
     private final ResidentMemory memory;
+    private final Function<ServedStructure, Client> clients;
     private @Nullable Service service;
     private @Nullable ByteBuffer description;
 
-    ServedStructure(ResidentMemory memory) {
+    ServedStructure(ResidentMemory memory, Function<ServedStructure, Client> clients) {
         this.memory = memory;
+        this.clients = clients;
+    }
+
+    @Override
+    public Client admit() {
+        return clients.apply(this);
+    }
+
+    @Override
+    public boolean isStateful() {
+        return service != null && service.isStateful();
+    }
+
+    @Override
+    public void close() {
+        if (service != null) {
+            service.close();
+        }
     }
 
     /// Returns whether the structure is as described.

@@ -32,8 +32,7 @@ public final class StructureProvider implements ResidentProvider {
 
     @Override
     public Resident attach(ResidentMemory memory) {
-        ServedStructure structure = new ServedStructure(memory);
-        return () -> new ServedClient(structure, handles, keptBytes);
+        return new ServedStructure(memory, structure -> new ServedClient(structure, handles, keptBytes));
     }
 
     /// A 0.1.0 client would try to create a map itself, which it cannot do in a root from which the directory can move.

@@ -127,6 +127,7 @@ public final class NodeCalls {
     public void close() {
         List<CallServer> remaining = List.copyOf(servers.values());
         remaining.forEach(CallServer::stop);
+        tenants.close();
         closer.close(() -> {
             remaining.forEach(CallServer::awaitEnd);
             providers.close();

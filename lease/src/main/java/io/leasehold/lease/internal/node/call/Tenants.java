@@ -27,14 +27,14 @@ import java.util.Set;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
-/// Decides which sessions may call the resident engine of which heap. A heap has an engine while a session uses it. Only the control
-/// thread uses this class, except for the methods that end in `Soon` or `SoonIfIdle`.
+/// Decides which sessions may call the resident engine of which heap. A heap has an engine while a session uses it, or for good if
+/// that is stateful. Only the control thread uses this class, except for the methods that end in `Soon` or `SoonIfIdle`.
 ///
 /// The control thread asks the policy again after each term, so a call neither waits for it nor reads a clock.
 public final class Tenants {
     private static final System.Logger LOG = System.getLogger(Tenants.class.getName());
-    /// A session works one-sidedly on further heaps.
-    private static final int TENANCIES_MAX = 1024;
+    /// A session works one-sidedly on further heaps, as far as their structures allow it.
+    private static final int TENANCIES_MAX = 4096;
 
     /// The heaps of the node.
     public interface Heaps {
@@ -100,11 +100,30 @@ public final class Tenants {
         }
     }
 
-    /// Ends all calls on a heap that is about to be destroyed, or whose rights have changed.
+    /// Ends all calls on a heap whose rights have changed.
     public void endAll(NodeHeap heap) {
         Engine engine = engines.get(heap);
         if (engine != null) {
             List.copyOf(engine.tenancies).forEach(tenancy -> end(of(tenancy.session), tenancy, false));
+        }
+    }
+
+    /// Ends the engine of a heap that is about to be destroyed.
+    public void discard(NodeHeap heap) {
+        endAll(heap);
+        detach(heap);
+    }
+
+    /// Ends all engines.
+    void close() {
+        List.copyOf(engines.keySet()).forEach(this::discard);
+    }
+
+    private void detach(NodeHeap heap) {
+        Engine engine = engines.remove(heap);
+        if (engine != null) {
+            engine.residence.excluding(engine.resident::close);
+            heap.closeResidence();
         }
     }
 
@@ -156,11 +175,12 @@ public final class Tenants {
     private void end(Tenant tenant, Tenancy tenancy, boolean onlyIfIdle) {
         if (tenancy.end(onlyIfIdle)) {
             tenant.remove(tenancy);
-            Set<Tenancy> others = Objects.requireNonNull(engines.get(tenancy.heap)).tenancies;
-            others.remove(tenancy);
-            if (others.isEmpty()) {
-                engines.remove(tenancy.heap);
-                tenancy.heap.closeResidence();
+            Engine engine = Objects.requireNonNull(engines.get(tenancy.heap));
+            engine.tenancies.remove(tenancy);
+            if (engine.tenancies.isEmpty() && engine.resident.isStateful()) {
+                tenancy.heap.recallResident();
+            } else if (engine.tenancies.isEmpty()) {
+                detach(tenancy.heap);
             }
         }
     }
@@ -178,7 +198,7 @@ public final class Tenants {
     }
 
     private void reviewLater() {
-        if (!engines.isEmpty() && !reviews.isSet()) {
+        if (!reviews.isSet() && engines.values().stream().anyMatch(engine -> !engine.tenancies.isEmpty())) {
             wheel.set(reviews, options.clock().getAsLong() + NodeCalls.permitTerm(options).toNanos());
         }
     }
