@@ -15,6 +15,7 @@ module io.leasehold.structures {
     exports io.leasehold.structures;
     exports io.leasehold.structures.internal.backup to io.leasehold.replication, io.leasehold.tools;
     exports io.leasehold.structures.internal.map to io.leasehold.replication;
+    exports io.leasehold.structures.internal.map.feed to io.leasehold.replication;
     exports io.leasehold.structures.internal.replicated to io.leasehold.replication;
     exports io.leasehold.structures.internal.replicated.protocol to io.leasehold.replication, io.leasehold.tools;
     exports io.leasehold.structures.internal.retry to io.leasehold.replication;

@@ -62,7 +62,8 @@ final class ArchitectureTest {
                     "node.grant", "node.call", "node.stream", "node", "client.control", "client.data", "client.call",
                     "client.session"),
             "structures", List.of("retry", "memory", "value", "async", "events", "memory.leased", "handle", "replicated.protocol",
-                    "replicated", "type", "map.layout", "map.state", "map.resize", "map.resident", "map.partition", "map", "queue.layout",
+                    "replicated", "type", "map.layout", "map.state", "map.resize", "map.resident", "map.feed", "map.managed",
+                    "map.partition", "map", "queue.layout",
                     "queue", "bytes", "counter", "lock", "sorted", "arena", "inventory", "backup", "provider"));
 
     private static final JavaClasses CLASSES =

@@ -192,6 +192,7 @@ final class Provider implements CallProvider {
             case Request.Authorise authorise -> authorise.slot();
             case Request.Await await -> await.slot();
             case Request.Query query -> query.slot();
+            case Request.Events events -> events.slot();
             case Request.Describe _, Request.Types _, Request.Checkup _, Request.Raft _, Request.Names _, Request.Demands _,
                     Request.Export _, Request.Page _, Request.OnLocks _ -> throw new IllegalStateException("served before");
         };
@@ -216,6 +217,8 @@ final class Provider implements CallProvider {
         return switch (request.body()) {
             case Request.Propose(Command command) -> proposer.propose(command, spec, call.request().length);
             case Request.Await await -> proposer.await(slot, await.forRoom());
+            case Request.Events events ->
+                spec.hasEvents() ? proposer.events(events, spec) : now(new Answer.Invalid("'" + spec.name() + "' has no events"));
             default -> proposer.authorise(slot, spec);
         };
     }

@@ -30,6 +30,13 @@ record ContractRow(String type, Backing backing, String setting, Opening opening
         Opened(AutoCloseable handle, Runnable write) {
             this(handle, write, null, null);
         }
+
+        static Opened of(RemoteHashMap<Integer, byte[]> map) {
+            return new Opened(map, () -> map.put(1, newValue()), rival -> map.compute(1, (_, _) -> {
+                rival.run();
+                return new byte[0];
+            }), () -> map.async().get(1));
+        }
     }
 
     private static final AtomicLong VALUES = new AtomicLong();
@@ -46,11 +53,7 @@ record ContractRow(String type, Backing backing, String setting, Opening opening
         boolean replicates = backing == Backing.REPLICATED;
         return Stream.concat(Stream.of(new ContractRow("map", backing, "MapOptions.timeout", (client, name, codec) -> {
             var builder = client.map(name, Codec.INT, codec);
-            var map = (replicates ? builder.replicas(1) : builder).open();
-            return new Opened(map, () -> map.put(1, newValue()), rival -> map.compute(1, (_, _) -> {
-                rival.run();
-                return new byte[0];
-            }), () -> map.async().get(1));
+            return Opened.of((replicates ? builder.replicas(1) : builder).open());
         }), new ContractRow("queue", backing, "QueueOptions.timeout", (client, name, codec) -> {
             var builder = client.queue(name, codec).timeout(TimeLimit.DEFAULT.length());
             var queue = (replicates ? builder.replicas(1) : builder).open();
@@ -84,7 +87,8 @@ record ContractRow(String type, Backing backing, String setting, Opening opening
         return Stream.of(new ContractRow("flag", backing, "Flag.timeout", (client, name, _) -> {
             var flag = FlagType.TYPE.open(client.opener, name);
             return new Opened(flag::close, () -> flag.get().raise());
-        }), new ContractRow("lock", backing, "", (client, name, _) -> {
+        }), new ContractRow("cache", backing, "MapOptions.timeout", (client, name, codec) ->
+            Opened.of(client.cache(name, Codec.INT, codec).failIfLost().open().asMap())), new ContractRow("lock", backing, "", (client, name, _) -> {
             RemoteLock lock = client.lock(name);
             return new Opened(lock::close, () -> {
                 lock.lock();

@@ -16,6 +16,7 @@ import io.leasehold.structures.internal.bytes.MemoryType;
 import io.leasehold.structures.internal.counter.CounterType;
 import io.leasehold.structures.internal.inventory.Inventory;
 import io.leasehold.structures.internal.inventory.StructureTypes;
+import io.leasehold.structures.internal.map.CacheType;
 import io.leasehold.structures.internal.map.MapType;
 import io.leasehold.structures.internal.queue.QueueType;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
@@ -115,6 +116,11 @@ public final class Leasehold implements AutoCloseable {
         return new MapBuilder<>(this, name, keys, values);
     }
 
+    /// Begins to open the [RemoteCache] `name`.
+    public <K, V> CacheBuilder<K, V> cache(String name, Codec<K> keys, Codec<V> values) {
+        return new CacheBuilder<>(this, name, keys, values);
+    }
+
     /// Begins to open the queue `name`.
     public <E> QueueBuilder<E> queue(String name, Codec<E> codec) {
         return new QueueBuilder<>(this, name, codec);
@@ -212,6 +218,13 @@ public final class Leasehold implements AutoCloseable {
     /// See [RemoteHashMap#destroy].
     public void destroyMap(String name) {
         opener.destroy(MapType.TYPE, name);
+    }
+
+    /// Destroys the [RemoteCache] `name`. A handle that is still in use creates it again, unless it [fails][CacheBuilder#failIfLost].
+    ///
+    /// @throws NoSuchNameException if there is none
+    public void destroyCache(String name) {
+        opener.destroy(CacheType.TYPE, name);
     }
 
     /// See [RemoteQueue#destroy].

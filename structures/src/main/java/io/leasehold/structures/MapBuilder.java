@@ -18,6 +18,7 @@ public final class MapBuilder<K, V> {
     private MapOptions options = MapOptions.defaults();
     private AccessPath path = AccessPath.AUTOMATIC;
     private long expectedSize;
+    private boolean wantsEvents;
     private HandleSettings settings = HandleSettings.DEFAULT;
 
     MapBuilder(Leasehold client, String name, Codec<K> keys, Codec<V> values) {
@@ -48,6 +49,13 @@ public final class MapBuilder<K, V> {
     public MapBuilder<K, V> expectedSize(long entries) {
         Preconditions.checkArgument(entries >= 0, "expectedSize %s is negative", entries);
         expectedSize = entries;
+        return this;
+    }
+
+    /// Creates the map with events; see [RemoteHashMap#listen]. `open` throws [IllegalArgumentException] if it exists without them. Unless
+    /// it is replicated, only its node writes such a map, and a key and its value have up to 1 MiB together.
+    public MapBuilder<K, V> events() {
+        wantsEvents = true;
         return this;
     }
 
@@ -109,6 +117,6 @@ public final class MapBuilder<K, V> {
     /// @throws IllegalArgumentException if the map exists with other codecs
     public RemoteHashMap<K, V> open() {
         return client.own(new RemoteHashMap<>(name,
-                MapType.TYPE.open(client.opener, name, keys, values, options, path, expectedSize, settings)));
+                MapType.TYPE.open(client.opener, name, keys, values, options, path, expectedSize, wantsEvents, settings)));
     }
 }

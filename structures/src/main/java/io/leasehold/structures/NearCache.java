@@ -27,6 +27,8 @@ public sealed interface NearCache {
     /// Keeps up to `maxEntries`, and returns them without looking, in no round trip, for `staleness` from when they were read:
     /// what is returned was the value of the entry at some time within `staleness` before the call. For reading only: what changes
     /// an entry depends on what that is now.
+    ///
+    /// A cache, and a map with events, keeps an entry beyond that time for as long as the events show that it has not changed.
     static NearCache within(Duration staleness, int maxEntries) {
         return new Within(staleness, maxEntries);
     }

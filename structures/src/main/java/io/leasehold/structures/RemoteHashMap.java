@@ -1,5 +1,6 @@
 package io.leasehold.structures;
 
+import com.google.common.base.Preconditions;
 import com.google.common.collect.Lists;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.Session;
@@ -24,6 +25,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentMap;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.ObjIntConsumer;
 import java.util.function.Supplier;
@@ -379,6 +381,17 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, AutoClose
     @Override
     public void replaceAll(BiFunction<? super K, ? super V, ? extends V> function) {
         stored.replaceAll(Objects.requireNonNull(function, "function"));
+    }
+
+    /// Passes each change from now on to `listener`, whichever client makes it. Events come one at a time, and in order for each key. The
+    /// subscription goes on after a reconnect or a fail-over, and ends with the handle. It needs the right to read.
+    ///
+    /// @param onMissed runs in place of events that the node no longer has, and when the map is gone. Whoever keeps a copy of the map
+    ///        reads it again there; the later events then bring that copy up to date.
+    /// @throws IllegalStateException unless the map was created with [MapBuilder#events()]
+    public Subscription listen(Consumer<? super MapEvent<K, V>> listener, Runnable onMissed) {
+        Preconditions.checkState(store.get().hasEvents(), "'%s' has no events; a map needs MapBuilder.events() when it is created", name);
+        return Subscription.start(name, store, Objects.requireNonNull(listener, "listener"), Objects.requireNonNull(onMissed, "onMissed"));
     }
 
     /// An entry as a scan has read it.

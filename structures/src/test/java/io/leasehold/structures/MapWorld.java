@@ -2,6 +2,7 @@ package io.leasehold.structures;
 
 import io.leasehold.lease.HeapKind;
 import io.leasehold.structures.internal.map.layout.MapRoot;
+import io.leasehold.structures.internal.map.layout.NewMap;
 import io.leasehold.structures.internal.map.layout.SlotWord;
 import io.leasehold.structures.internal.map.layout.SubtableShape;
 import io.leasehold.structures.internal.map.resize.Resizer;
@@ -16,7 +17,6 @@ import java.lang.foreign.ValueLayout;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.OptionalInt;
 import java.util.function.Predicate;
 
 /// A simulated node with one map in it, for tests in which a client is stopped at a chosen step while others run.
@@ -134,7 +134,7 @@ final class MapWorld implements AutoCloseable {
     }
 
     MapRoot root() {
-        return MapRoot.open(client(), options, Codec.UTF_8.name(), Codec.UTF_8.name(), 0, OptionalInt.empty());
+        return MapRoot.open(client(), options, Codec.UTF_8.name(), Codec.UTF_8.name(), NewMap.DEFAULT);
     }
 
     /// The slot words of all subtables that the directory leads to, which are not empty.

@@ -5,6 +5,7 @@ import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.replication.state.Catalogue;
 import io.leasehold.replication.state.Entry;
 import io.leasehold.replication.state.Held;
+import io.leasehold.replication.state.HeldMap;
 import io.leasehold.replication.state.HeldObject;
 import io.leasehold.replication.state.LockChange;
 import io.leasehold.replication.state.Structures;
@@ -25,6 +26,8 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.function.Predicate;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftClientRequest;
@@ -144,18 +147,30 @@ public final class Proposer {
                 new Answer.Authority(authority.term(), authority.untilNanos() - node.clock().getAsLong(), held.heap()));
     }
 
-    /// Runs a query on this node's copy of an object. That has all writes that were acknowledged before the query came if an authority has
-    /// lasted since, or if an entry has been committed since. It holds only committed writes, so the authority need not outlast the query.
+    /// Runs a query on this node's copy of an object.
     public CompletableFuture<Response> query(Request.Query query, Spec spec) {
-        int slot = query.slot();
-        CompletableFuture<Response> proof = query.trustsClocks() ? authorise(slot, spec)
+        return read(query.slot(), spec, query.trustsClocks(), held -> ((HeldObject) held).query(query.operation()));
+    }
+
+    /// Reads the events of this node's copy of a map, or waits for one.
+    public CompletableFuture<Response> events(Request.Events asked, Spec spec) {
+        if (asked.waits()) {
+            return awaitHeld(asked.slot(), held -> ((HeldMap) held).lastEvent() != asked.sequence());
+        }
+        return read(asked.slot(), spec, asked.trustsClocks(), held -> CompletableFuture.completedFuture(
+                new Answer.Data(((HeldMap) held).events(asked.sequence(), asked.withValues()).encode())));
+    }
+
+    /// A copy has all writes that were acknowledged before a read came if an authority has lasted since, or if an entry has been committed
+    /// since. It holds only committed writes, so the authority need not outlast the read.
+    private CompletableFuture<Response> read(int slot, Spec spec, boolean trustsClocks, Function<Held, CompletableFuture<Answer>> reading) {
+        CompletableFuture<Response> proof = trustsClocks ? authorise(slot, spec)
                 : propose(Command.repeatable(slot, new Operation.Count()), spec, 0);
         CompletableFuture<Void> ended = new CompletableFuture<>();
         CompletableFuture<Response> result = cancelledBy(ended, proof).thenCompose(response -> switch (response.answer()) {
-            case Answer.Authority authority when authority.remainingNanos() <= 0 ->
-                cancelledBy(ended, query(new Request.Query(slot, false, query.operation()), spec));
-            case Answer.Authority _, Answer.Value _ -> replica.find(slot) instanceof HeldObject object
-                    ? cancelledBy(ended, object.query(query.operation())).thenApply(answer -> new Response(replica.timeMicros(), answer))
+            case Answer.Authority authority when authority.remainingNanos() <= 0 -> cancelledBy(ended, read(slot, spec, false, reading));
+            case Answer.Authority _, Answer.Value _ -> replica.find(slot) instanceof Held held
+                    ? cancelledBy(ended, reading.apply(held)).thenApply(answer -> new Response(replica.timeMicros(), answer))
                     : CompletableFuture.completedFuture(redirect());
             default -> proof;
         });
@@ -171,7 +186,11 @@ public final class Proposer {
 
     /// Waits until a queue may have an element, or room.
     public CompletableFuture<Response> await(int slot, boolean forRoom) {
-        return await(() -> Optional.ofNullable(replica.find(slot)).map(held -> held.isReady(forRoom)).orElse(true), WATCH_TIMEOUT)
+        return awaitHeld(slot, held -> held.isReady(forRoom));
+    }
+
+    private CompletableFuture<Response> awaitHeld(int slot, Predicate<Held> condition) {
+        return await(() -> Optional.ofNullable(replica.find(slot)).map(condition::test).orElse(true), WATCH_TIMEOUT)
                 .thenApply(isReady -> new Response(0, new Answer.Value(isReady ? 1 : 0)));
     }
 

@@ -49,7 +49,8 @@ public final class Catalogue extends Contents {
 
     /// Whether a member of 0.2.0 would stop at an operation.
     public static boolean needsUpgrade(Operation operation) {
-        return operation instanceof Operation.CreateSpread || operation instanceof Operation.Move;
+        return operation instanceof Operation.CreateSpread || operation instanceof Operation.Move
+                || (operation instanceof Operation.Create create && create.spec().hasEvents());
     }
 
     /// Whether the log has such an operation, so that no member is of 0.2.0.

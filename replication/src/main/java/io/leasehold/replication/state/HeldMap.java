@@ -1,6 +1,11 @@
 package io.leasehold.replication.state;
 
+import com.google.common.primitives.Longs;
 import io.leasehold.structures.internal.backup.ExportWriter;
+import io.leasehold.structures.internal.map.feed.Event;
+import io.leasehold.structures.internal.map.feed.EventLog;
+import io.leasehold.structures.internal.map.feed.EventPage;
+import io.leasehold.structures.internal.map.feed.Position;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
 import io.leasehold.structures.internal.replicated.protocol.Edit;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
@@ -16,14 +21,18 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /// A map, or one partition of it.
-final class HeldMap extends HeldTable {
+public final class HeldMap extends HeldTable {
     /// An entry removes at most so many expired keys, so that a wave of them does not hold up writes.
     private static final int EXPIRED_MAX = 1024;
     private static final int SHORT_ROW_BYTES = 1024;
+    /// All replicas number the events alike, so they have one log.
+    private static final long LOG_ID = 1;
 
     private final NavigableSet<Expiry> expiries = new TreeSet<>(Comparator.comparingLong(Expiry::micros).thenComparing(Expiry::key));
     /// Holds the new row of one edit after the other.
     private final ByteBuffer shortRow = ByteBuffer.allocate(SHORT_ROW_BYTES);
+    /// It stays empty unless the map has events.
+    private final EventLog log = new EventLog(LOG_ID);
     private long count;
 
     private record Expiry(long micros, Rows.Key key) {
@@ -42,7 +51,7 @@ final class HeldMap extends HeldTable {
     void expire(Moment now) {
         for (int i = 0; i < EXPIRED_MAX && dueMicros() <= now.timeMicros; i++) {
             byte[] key = expiries.getFirst().key.bytes();
-            rows.update(key, row -> reindex(key, row, null));
+            rows.update(key, row -> reindex(key, row, null, Event.Type.EXPIRED));
         }
     }
 
@@ -88,7 +97,8 @@ final class HeldMap extends HeldTable {
         public @Nullable ByteBuffer apply(@Nullable ByteBuffer stored) {
             Edit edit = edits.get(outcomes.size());
             // An entry that is found expired is removed, so that no one-sided read returns it afterwards.
-            ByteBuffer row = stored != null && Row.isDue(stored, now.timeMicros) ? reindex(edit.key(), stored, null) : stored;
+            ByteBuffer row = stored != null && Row.isDue(stored, now.timeMicros)
+                    ? reindex(edit.key(), stored, null, Event.Type.EXPIRED) : stored;
             answerBytes += row != null && edit.wantsValue() ? row.remaining() : 0;
             if (answerBytes > Operation.BATCH_BYTES && !outcomes.isEmpty()) {
                 return row;
@@ -101,7 +111,7 @@ final class HeldMap extends HeldTable {
                 if (!now.reserve(Rows.bytesOf(edit.key(), next) - Rows.bytesOf(edit.key(), row))) {
                     return row;
                 }
-                reindex(edit.key(), row, next);
+                reindex(edit.key(), row, next, next == null ? Event.Type.REMOVED : row == null ? Event.Type.CREATED : Event.Type.UPDATED);
             }
             outcomes.add(new Answer.Outcome(row != null, isMet, row != null && edit.wantsValue() ? Row.copyOfValue(row) : Edit.NOTHING));
             return next;
@@ -109,7 +119,10 @@ final class HeldMap extends HeldTable {
     }
 
     /// Notes that `row` replaces `old`, and returns it.
-    private @Nullable ByteBuffer reindex(byte[] key, @Nullable ByteBuffer old, @Nullable ByteBuffer row) {
+    private @Nullable ByteBuffer reindex(byte[] key, @Nullable ByteBuffer old, @Nullable ByteBuffer row, Event.Type type) {
+        if (spec().hasEvents() && (old != null || row != null)) {
+            log.add(new Event(type, key, valueOf(old), valueOf(row)));
+        }
         if (old != null) {
             count--;
             if (Row.expiryMicros(old) != 0) {
@@ -120,6 +133,38 @@ final class HeldMap extends HeldTable {
             index(key, Row.expiryMicros(row));
         }
         return row;
+    }
+
+    private static byte[] valueOf(@Nullable ByteBuffer row) {
+        return row == null ? Event.NONE : Row.copyOfValue(row);
+    }
+
+    @Override
+    void flush() {
+        super.flush();
+        log.publish();
+    }
+
+    /// The number of the last event.
+    public long lastEvent() {
+        return log.last();
+    }
+
+    public EventPage events(long after, boolean withValues) {
+        return log.read(new Position(LOG_ID, after), withValues);
+    }
+
+    /// The image of a map with events begins with the number of the last one.
+    @Override
+    Image capture() {
+        return spec().hasEvents() ? Image.concat(List.of(Image.of(List.of(Longs.toByteArray(log.last()))), rows.capture()))
+                : rows.capture();
+    }
+
+    @Override
+    void destroy() {
+        log.close();
+        super.destroy();
     }
 
     private void index(byte[] key, long expiryMicros) {
@@ -140,6 +185,9 @@ final class HeldMap extends HeldTable {
 
     @Override
     void load(Supplier<byte[]> records) {
+        if (spec().hasEvents()) {
+            log.skip(Longs.fromByteArray(records.get()));
+        }
         rows.load(records, (key, row) -> index(key, Row.expiryMicros(row)));
     }
 }

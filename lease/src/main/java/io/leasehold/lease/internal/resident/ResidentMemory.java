@@ -54,7 +54,14 @@ public interface ResidentMemory {
     /// Makes sure that the next [#allocate] succeeds, and waits for the control thread if it must.
     ///
     /// @throws Declined if the node has no memory at hand, or the caller is no longer admitted
-    void reserve(HeapKind kind, int lengthBytes);
+    default void reserve(HeapKind kind, int lengthBytes) {
+        if (!tryReserve(kind, lengthBytes)) {
+            throw new Declined("the node has no memory at hand");
+        }
+    }
+
+    /// As [#reserve], but returns false if the node has no memory at hand.
+    boolean tryReserve(HeapKind kind, int lengthBytes);
 
     /// Returns the address of a block whose content is undefined.
     ///

@@ -1,27 +1,52 @@
 package io.leasehold.structures.internal.map;
 
+import com.google.common.base.Preconditions;
 import io.leasehold.structures.MapOptions;
 import io.leasehold.structures.internal.handle.Calls;
 import io.leasehold.structures.internal.handle.Handle;
 import io.leasehold.structures.internal.handle.Pinned;
+import io.leasehold.structures.internal.map.feed.Event;
+import io.leasehold.structures.internal.map.feed.EventPage;
+import io.leasehold.structures.internal.map.feed.Position;
 import io.leasehold.structures.internal.map.layout.MapRoot;
+import io.leasehold.structures.internal.map.managed.Counts;
+import io.leasehold.structures.internal.map.managed.ManagedCalls;
 import io.leasehold.structures.internal.map.state.MapCodecs;
 import io.leasehold.structures.internal.map.state.MapContext;
+import io.leasehold.structures.internal.memory.leased.HeapMemory;
 import io.leasehold.structures.internal.retry.Pacing;
+import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// A map whose handle changes the entries in remote memory itself, or has the node do the same by calls. Thread-safe.
-public final class DirectMap<K, V> implements MapStore<K, V> {
+public final class DirectMap<K, V> implements UnreplicatedMap<K, V> {
+    private static final Duration EVENT_WAIT = Duration.ofSeconds(1);
+    private static final long EVENT_POLL_NANOS = 20_000_000;
+
     private final Calls<MapEngine<K, V>> calls;
     private final JanitorTimer<K, V> janitor;
+    private final ReadReports<K, V> reports;
+    /// These are made once, so that reads and batches allocate nothing.
+    private final BiFunction<MapEngine<K, V>, K, @Nullable V> get =
+            (map, key) -> map.isManaged() ? managed(map).get(key) : map.driver().get(key);
+    private final BiFunction<MapEngine<K, V>, Changes<K, V>, Changes<K, V>> runBatch = this::run;
 
     public DirectMap(Calls<MapEngine<K, V>> calls) {
         this.calls = calls;
         janitor = new JanitorTimer<>(calls);
+        reports = new ReadReports<>(calls);
+    }
+
+    private ManagedDriver<K, V> managed(MapEngine<K, V> map) {
+        return new ManagedDriver<>(map, reports);
     }
 
     Handle<MapEngine<K, V>> handle() {
@@ -48,35 +73,77 @@ public final class DirectMap<K, V> implements MapStore<K, V> {
     }
 
     @Override
+    public boolean hasEvents() {
+        return handle().engine().isManaged();
+    }
+
+    @Override
+    public int partitions() {
+        return 1;
+    }
+
+    @Override
+    public <T extends @Nullable Object> T onPartition(int index, Function<DirectMap<K, V>, T> use) {
+        return use.apply(this);
+    }
+
+    @Override
+    public <T extends @Nullable Object> T onKey(byte[] key, Function<DirectMap<K, V>, T> use) {
+        return use.apply(this);
+    }
+
+    @Override
     public @Nullable V get(K key) {
-        return calls.call(key, (map, wanted) -> map.driver().get(wanted));
+        return calls.<K, @Nullable V>call(key, get);
     }
 
     @Override
     public Change<V> run(String operation, K key, Change<V> change) {
-        return calls.call(map -> map.driver().run(operation, key, change));
-    }
-
-    @Override
-    public Remapping<V> run(String operation, K key, Remapping<V> remapping) {
-        return calls.call(map -> map.driver().run(operation, key, remapping));
-    }
-
-    @Override
-    public void run(Changes<K, V> changes) {
-        calls.call(changes, (map, some) -> {
-            if (some.isLoad) {
-                map.driver().load(some.operation, some.keys.subList(some.from, some.to), some.changes.subList(some.from, some.to));
-            } else {
-                map.driver().runBatch(some.operation, some.keys, some.changes, some.from, some.to);
+        return calls.call(map -> {
+            if (!map.isManaged()) {
+                return map.driver().run(operation, key, change);
             }
-            return some;
+            managed(map).run(operation, List.of(key), List.of(change));
+            return change;
         });
     }
 
     @Override
+    public Remapping<V> run(String operation, K key, Remapping<V> remapping) {
+        return calls.call(map -> {
+            if (!map.isManaged()) {
+                return map.driver().run(operation, key, remapping);
+            }
+            managed(map).runAll(operation, List.of(key), List.of(remapping));
+            return remapping;
+        });
+    }
+
+    @Override
+    public void run(Changes<K, V> changes) {
+        calls.call(changes, runBatch);
+    }
+
+    private Changes<K, V> run(MapEngine<K, V> map, Changes<K, V> some) {
+        if (map.isManaged()) {
+            managed(map).run(some.operation, some.keys.subList(some.from, some.to), some.changes.subList(some.from, some.to));
+        } else if (some.isLoad) {
+            map.driver().load(some.operation, some.keys.subList(some.from, some.to), some.changes.subList(some.from, some.to));
+        } else {
+            map.driver().runBatch(some.operation, some.keys, some.changes, some.from, some.to);
+        }
+        return some;
+    }
+
+    @Override
     public void runAll(String operation, List<K> keys, List<Remapping<V>> remappings) {
-        calls.run(map -> map.driver().runAll(operation, keys, remappings));
+        calls.run(map -> {
+            if (map.isManaged()) {
+                managed(map).runAll(operation, keys, remappings);
+            } else {
+                map.driver().runAll(operation, keys, remappings);
+            }
+        });
     }
 
     @Override
@@ -94,12 +161,53 @@ public final class DirectMap<K, V> implements MapStore<K, V> {
                 .next(engine.context().memory()));
     }
 
+    EventPage events(Position after) {
+        return calls.call(map -> {
+            Preconditions.checkArgument(map.isManaged(), "'%s' was created again, without events", map.context().name());
+            return map.managedCalls().events(after, true);
+        });
+    }
+
+    /// Returns whether the log has grown. The next read of it reports a failure.
+    boolean awaitEvents(Position after) {
+        MapContext<K, V> context = context();
+        CompletableFuture<Boolean> change = ((HeapMemory) context.memory())
+                .awaitChange(Map.of(context.root().eventsAddress(), after.sequence()), EVENT_WAIT);
+        if (change == null || change.handle((_, failure) -> failure != null).join()) {
+            pacing().pause(EVENT_POLL_NANOS);
+            return false;
+        }
+        return change.join();
+    }
+
+    /// The statistics of a cache, with this handle's reads so far.
+    public Counts counts() {
+        reports.send();
+        return calls.call(map -> map.managedCalls().counts());
+    }
+
+    /// Makes an update of [ManagedCalls], and returns its results.
+    public ByteBuffer update(String operation, ByteBuffer request) {
+        return calls.call(map -> new Insistence(map, operation).<ByteBuffer>until(() -> map.link().call(request, true)));
+    }
+
+    /// Gives the entry of a cache another time to live, and returns whether there is one.
+    public boolean retime(byte[] key, long lifeNanos) {
+        try {
+            return update("expire", ManagedCalls.onKey(ManagedCalls.RETIME, lifeNanos, key, Event.NONE)).get() == ManagedCalls.PRESENT;
+        } finally {
+            context().expiry().note();
+            context().near().invalidate(context().hasher().hashBytesToLong(key));
+        }
+    }
+
     void stopJanitor() {
         janitor.close();
     }
 
     @Override
     public void close() {
+        reports.send();
         janitor.close();
         calls.close();
     }

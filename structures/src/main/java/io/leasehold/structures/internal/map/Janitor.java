@@ -23,6 +23,8 @@ import io.leasehold.structures.internal.retry.RetryBudget;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /// Removes entries that have expired: a role that one client at a time has, by an exclusive lease on the janitor's words in the
 /// root of the map. If it dies, another takes over where it was, when the lease has ended and the next round is due.
@@ -44,7 +46,7 @@ public final class Janitor {
     private final MapContext<?, ?> context;
     private final Memory memory;
     private final Resizer resizer;
-    private final MapCalls<?, ?> calls;
+    private final MapEngine<?, ?> map;
     private final long pauseNanos;
     private final SubtableReader subtable;
     private final boolean confirms;
@@ -56,7 +58,7 @@ public final class Janitor {
     public Janitor(MapEngine<?, ?> map) {
         context = map.context();
         resizer = map.resizer();
-        calls = map.driver().calls();
+        this.map = map;
         memory = context.memory();
         pauseNanos = context.options().janitorPause().toNanos();
         subtable = new SubtableReader(context);
@@ -172,7 +174,8 @@ public final class Janitor {
     /// Removes what has expired in the subtable at `cursor`.
     private Expired clean(long cursor, RetryBudget budget) {
         long suffix = SubtableReader.suffix(cursor);
-        Expired called = calls.expire(suffix);
+        Supplier<@Nullable Expired> call = () -> map.driver().calls().expire(suffix);
+        Expired called = map.isManaged() ? new Insistence(map, "cleaning").until(call) : call.get();
         if (called != null) {
             return called;
         }

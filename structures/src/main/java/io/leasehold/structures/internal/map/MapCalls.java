@@ -5,6 +5,8 @@ import io.leasehold.lease.internal.resident.ResidentCaller;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.internal.handle.CallLink;
 import io.leasehold.structures.internal.handle.StructureCalls;
+import io.leasehold.structures.internal.map.layout.MapTraits;
+import io.leasehold.structures.internal.map.managed.ManagedCalls;
 import io.leasehold.structures.internal.map.resident.ResidentMap.Expired;
 import io.leasehold.structures.internal.map.state.ExpiryClock;
 import io.leasehold.structures.internal.map.state.MapContext;
@@ -144,6 +146,10 @@ final class MapCalls<K, V> {
             plan[planned + 2] = valueBytes;
             long entryBytes = (long) keyBytes + valueBytes;
             long expectedBytes = expected == null ? 0 : Integer.BYTES + expected.byteSize();
+            if (context.root().traits().isManaged()) {
+                ManagedCalls.requireLengths(keyBytes, valueBytes);
+                return expectedBytes > Integer.BYTES + MapTraits.ENTRY_BYTES_MAX ? 0 : (int) (OPERATION_BYTES + entryBytes + expectedBytes);
+            }
             return Math.min(keyBytes, valueBytes) < 0 || Math.max(entryBytes, expectedBytes) > StructureCalls.ENTRY_BYTES_MAX ? 0
                     : (int) (OPERATION_BYTES + entryBytes + expectedBytes);
         }
@@ -169,7 +175,7 @@ final class MapCalls<K, V> {
             }
             if (change.kind().hasValue()) {
                 valueCodec.encode(change.value(), StructureCalls.putRoom(message, whole, plan[at + 2]));
-                if (change.lifeNanos() != 0) {
+                if (change.lifeNanos() > 0) {
                     // The handle's janitor has to know, also if the response is lost.
                     context.expiry().note();
                 }

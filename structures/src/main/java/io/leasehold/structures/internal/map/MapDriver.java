@@ -104,6 +104,10 @@ public final class MapDriver<K, V> {
                 return get.previous();
             }
         }
+        return getOneSidedly(key);
+    }
+
+    @Nullable V getOneSidedly(K key) {
         Run run = borrow();
         try {
             run.carryOut("get", key, run.get);
@@ -142,9 +146,12 @@ public final class MapDriver<K, V> {
     }
 
     private void runBatch(String name, List<K> keys, List<Change<V>> changes, int first, int end, @Nullable BackgroundSplits splits) {
-        if (call(keys, changes, first, end)) {
-            return;
+        if (!call(keys, changes, first, end)) {
+            runOneSidedly(name, keys, changes, first, end, splits);
         }
+    }
+
+    void runOneSidedly(String name, List<K> keys, List<Change<V>> changes, int first, int end, @Nullable BackgroundSplits splits) {
         long all = 0;
         for (int i = first; i < end; i++) {
             all |= changes.get(i).isDone() ? 0 : 1L << i - first;

@@ -5,10 +5,12 @@ import io.leasehold.structures.internal.handle.CallLink;
 import io.leasehold.structures.internal.handle.Engine;
 import io.leasehold.structures.internal.handle.StructureCalls;
 import io.leasehold.structures.internal.map.layout.MapRoot;
+import io.leasehold.structures.internal.map.managed.ManagedCalls;
 import io.leasehold.structures.internal.map.resize.Resizer;
 import io.leasehold.structures.internal.map.state.MapContext;
 import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.memory.Sweeper;
+import io.leasehold.structures.internal.retry.TimeLimit;
 import java.time.Duration;
 
 /// The operations of a map on one memory. Thread-safe.
@@ -28,13 +30,23 @@ public record MapEngine<K, V>(MapContext<K, V> context, Resizer resizer, CallLin
             throw new IllegalArgumentException("a handle with a near cache cannot take AccessPath.CALLS");
         }
         byte[] description = StructureCalls.describe(StructureCalls.MAP, context.codecs().keys(), context.codecs().values());
-        return of(context, new CallLink(context.memory(), hasNearCache ? AccessPath.ONE_SIDED : path, description,
-                MapRoot.limitOf(context.options())));
+        AccessPath chosen = hasNearCache ? AccessPath.ONE_SIDED : path;
+        TimeLimit timeout = MapRoot.limitOf(context.options());
+        return of(context, context.root().traits().isManaged() ? CallLink.required(context.memory(), chosen, description, timeout)
+                : new CallLink(context.memory(), chosen, description, timeout));
     }
 
     private static <K, V> MapEngine<K, V> of(MapContext<K, V> context, CallLink link) {
         Resizer resizer = new Resizer(context);
         return new MapEngine<>(context, resizer, link, new MapDriver<>(context, resizer, link));
+    }
+
+    boolean isManaged() {
+        return context.root().traits().isManaged();
+    }
+
+    ManagedCalls managedCalls() {
+        return new ManagedCalls(link, context.name());
     }
 
     @Override

@@ -8,9 +8,12 @@ import io.leasehold.lease.Session;
 import io.leasehold.structures.AccessPath;
 import io.leasehold.structures.MapOptions;
 import io.leasehold.structures.Protection;
+import io.leasehold.structures.internal.handle.CallLink;
 import io.leasehold.structures.internal.handle.Replaceable;
 import io.leasehold.structures.internal.handle.Share;
 import io.leasehold.structures.internal.map.layout.MapRoot;
+import io.leasehold.structures.internal.map.layout.MapTraits;
+import io.leasehold.structures.internal.map.layout.NewMap;
 import io.leasehold.structures.internal.map.partition.NewTable;
 import io.leasehold.structures.internal.map.partition.Table;
 import io.leasehold.structures.internal.map.partition.TableImage;
@@ -23,16 +26,23 @@ import io.leasehold.structures.internal.type.Opener;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 
 /// Opens an unreplicated map in the layout that it has, and chooses the layout of a new one.
-record MapOpening<K, V>(MapCodecs<K, V> codecs, MapOptions options, AccessPath path, long expectedSize)
+record MapOpening<K, V>(MapCodecs<K, V> codecs, MapOptions options, AccessPath path, long expectedSize, WantedTraits traits)
         implements Opener.Unreplicated<MapStore<K, V>> {
     private Heaps.Use<MapEngine<K, V>, MapStore<K, V>> use(String name) {
-        return new Heaps.Use<>(options.protection(), this::rootBytes,
-                memory -> MapEngine.of(MapContext.open(name, memory, options, codecs.keys(), codecs.values(), expectedSize), path),
-                DirectMap::new);
+        return new Heaps.Use<>(options.protection(), this::rootBytes, memory -> {
+            NewMap fresh = new NewMap(expectedSize, OptionalInt.empty(), traits.ofNewMap());
+            if (fresh.traits().isManaged()) {
+                CallLink.requireEngine(memory);
+            }
+            MapContext<K, V> context = MapContext.open(name, memory, options, codecs.keys(), codecs.values(), fresh);
+            traits.accept(name, context.root().traits());
+            return MapEngine.of(context, path);
+        }, DirectMap::new);
     }
 
     /// Only a node that offers upkeep lets the directory move out of the root.
@@ -53,8 +63,8 @@ record MapOpening<K, V>(MapCodecs<K, V> codecs, MapOptions options, AccessPath p
             Preconditions.checkArgument(settings.partitions() <= 1, "on one node, partitions need replicas: call replicas(1) as well");
             return use(name).open(heaps, wanted, settings, shared);
         }
-        Function<RemoteHeap, MapStore<K, V>> store = heap -> store(heaps, heap, wanted, settings);
-        BiFunction<MapStore<K, V>, LeaseException, MapStore<K, V>> reopen = (gone, cause) -> {
+        Function<RemoteHeap, UnreplicatedMap<K, V>> store = heap -> store(heaps, heap, wanted, settings);
+        BiFunction<UnreplicatedMap<K, V>, LeaseException, UnreplicatedMap<K, V>> reopen = (gone, cause) -> {
             if (gone instanceof DirectMap<K, V> spread) {
                 heaps.discard(name, settings.timeout(), spread.handle().heapName(), cause);
                 spread.handle().abandon();
@@ -66,7 +76,7 @@ record MapOpening<K, V>(MapCodecs<K, V> codecs, MapOptions options, AccessPath p
                 () -> settings.recreates() ? new ReopeningMap<>(new Replaceable<>(store.apply(heap), reopen)) : store.apply(heap)));
     }
 
-    private MapStore<K, V> store(Heaps heaps, RemoteHeap heap, Description wanted, HandleSettings settings) {
+    private UnreplicatedMap<K, V> store(Heaps heaps, RemoteHeap heap, Description wanted, HandleSettings settings) {
         TableImage image = TableImage.read(heap);
         if (image.isBlank()) {
             image = create(heaps.opener(), heap, wanted, settings).orElse(image);
@@ -79,13 +89,16 @@ record MapOpening<K, V>(MapCodecs<K, V> codecs, MapOptions options, AccessPath p
                 image = Optional.of(TableImage.read(heap)).filter(TableImage::isPartitioned).orElseThrow(() -> e);
             }
         }
-        wanted.require(Description.of(wanted.type(), wanted.name(), image.codecs().toArray(String[]::new)));
+        MapTraits found = image.model().traits();
+        wanted.require(Description.of(found.isCache() ? CacheType.TYPE : MapType.TYPE, wanted.name(),
+                image.codecs().toArray(String[]::new)));
+        traits.accept(wanted.name(), found);
         return partitioned(heaps.opener(), heap, new Table(heaps.opener().session(), wanted.name(), heap, image), settings);
     }
 
     /// Returns nothing if the map is to have no partitions. By default they would keep it from filling a very large cluster.
     private Optional<TableImage> create(Opener opener, RemoteHeap root, Description wanted, HandleSettings settings) {
-        boolean isAskedFor = settings.partitions() > 0;
+        boolean isAskedFor = settings.partitions() > 0 || traits.ofNewMap().isManaged();
         if (!isAskedFor && (settings.partitions() == HandleSettings.UNPARTITIONED || options.protection() == Protection.NONE
                 || opener.session().nodes().size() > HandleSettings.PARTITIONS_MAX)) {
             return Optional.empty();
@@ -94,11 +107,12 @@ record MapOpening<K, V>(MapCodecs<K, V> codecs, MapOptions options, AccessPath p
         List<Integer> nodes = table.nodes();
         Preconditions.checkArgument(settings.partitions() <= 1 || !nodes.isEmpty(),
                 "'%s' was not created: partitions need replicas, or nodes that are all newer than 0.2.0", wanted.name());
-        return nodes.isEmpty() ? Optional.empty() : Optional.of(table.create(nodes, settings.partitions(), options, wanted.codecs()));
+        return nodes.isEmpty() ? Optional.empty()
+                : Optional.of(table.create(nodes, settings.partitions(), options, wanted.codecs(), traits.ofNewMap()));
     }
 
     /// Each opener takes the steps that the creator has not been seen to finish.
-    private MapStore<K, V> partitioned(Opener opener, RemoteHeap heap, Table table, HandleSettings settings) {
+    private UnreplicatedMap<K, V> partitioned(Opener opener, RemoteHeap heap, Table table, HandleSettings settings) {
         PartitionedMap<K, V> map = new PartitionedMap<>(new PartitionMover(table, opener.pacing()), codecs, options, path, expectedSize,
                 settings.recreates());
         try {

@@ -8,8 +8,12 @@ import io.leasehold.structures.internal.handle.Service;
 import io.leasehold.structures.internal.handle.StructureCalls;
 import io.leasehold.structures.internal.map.layout.BlockBuffer;
 import io.leasehold.structures.internal.map.layout.KeyValueBlock;
+import io.leasehold.structures.internal.map.managed.ManagedCalls;
+import io.leasehold.structures.internal.map.managed.ManagedMap;
+import io.leasehold.structures.internal.map.managed.ManagedService;
 import io.leasehold.structures.internal.map.resident.ResidentMap;
 import java.nio.ByteBuffer;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /// Runs the operations that [MapCalls] sends on a [ResidentMap], and reads their keys and values where they have arrived. One thread at a
@@ -25,6 +29,7 @@ public final class MapService implements Service {
 
     private final ResidentMemory memory;
     private final ResidentMap map;
+    private final @Nullable ManagedMap managed;
     // The call at hand.
     private ByteBuffer operations = NO_OPERATIONS;
     private boolean mayWrite;
@@ -45,9 +50,17 @@ public final class MapService implements Service {
     /// Opens the map in `memory`.
     ///
     /// @throws IllegalArgumentException if there is none with these codecs
-    public MapService(ResidentMemory memory, String keyCodec, String valueCodec) {
+    public static Service open(ResidentMemory memory, String keyCodec, String valueCodec) {
+        ResidentMap map = new ResidentMap(memory, keyCodec, valueCodec, true);
+        ManagedMap managed = map.root().traits().isManaged() ? new ManagedMap(memory, map) : null;
+        MapService entries = new MapService(memory, map, managed);
+        return managed == null ? entries : new ManagedService(map, managed, entries);
+    }
+
+    private MapService(ResidentMemory memory, ResidentMap map, @Nullable ManagedMap managed) {
         this.memory = memory;
-        map = new ResidentMap(memory, keyCodec, valueCodec, true);
+        this.map = map;
+        this.managed = managed;
     }
 
     @Override
@@ -98,7 +111,7 @@ public final class MapService implements Service {
         if (!mayWrite) {
             throw new Declined("a query must not write");
         }
-        ResidentMap.Expired expired = map.expire(suffix, this::isPast);
+        ResidentMap.Expired expired = managed != null ? managed.expire(suffix, this::isPast) : map.expire(suffix, this::isPast);
         results.room(1 + 2 * Integer.BYTES).put((byte) expired.depth()).putInt(expired.entries()).putInt(expired.removed());
         map.mergeNowAndThen();
     }
@@ -112,7 +125,7 @@ public final class MapService implements Service {
         try {
             for (; done < count && results.bytes().position() - start < RESULTS_BYTES_MAX; done++) {
                 parseNext();
-                if (!Outlined.test(MapService::tryRun, this)) {
+                if (!Outlined.test(managed == null ? MapService::tryRun : MapService::tryRunManaged, this)) {
                     throw new Declined("other clients keep changing the entry");
                 }
             }
@@ -156,7 +169,8 @@ public final class MapService implements Service {
         valueAt = operations.position() - valueBytes;
         expectedBytes = kind.compares() ? StructureCalls.skipBytes(operations) : 0;
         expectedAt = operations.position() - expectedBytes;
-        return (mayWrite || !kind.writes()) && keyBytes + valueBytes <= StructureCalls.ENTRY_BYTES_MAX;
+        return (mayWrite || !kind.writes()) && (keyBytes + valueBytes <= StructureCalls.ENTRY_BYTES_MAX
+                || (managed != null && ManagedCalls.areLengths(keyBytes, valueBytes)));
     }
 
     private boolean tryRun() {
@@ -170,8 +184,7 @@ public final class MapService implements Service {
             if (kind.hasValue()) {
                 map.reserve();
             }
-            BlockBuffer stored = map.find(kind.readsValue());
-            BlockBuffer entry = stored == null || isPast(stored.expiry()) ? null : stored;
+            BlockBuffer entry = live(map.find(kind.readsValue()));
             boolean differs = entry != null && kind.compares() && !entry.hasValue(source, expectedAt, expectedBytes);
             Intent.Action action = differs ? Intent.Action.KEEP : kind.action(entry != null);
             if (action == Intent.Action.KEEP || (action == Intent.Action.WRITE ? map.tryStore() : map.tryRemove())) {
@@ -184,6 +197,52 @@ public final class MapService implements Service {
             }
         }
         return false;
+    }
+
+    private boolean tryRunManaged() {
+        ManagedMap owner = Objects.requireNonNull(managed);
+        memory.pause();
+        if (kind.writes()) {
+            return Outlined.test(MapService::tryWriteManaged, this);
+        }
+        map.key(StructureCalls.arrayOf(operations), keyAt, keyBytes);
+        BlockBuffer entry = live(map.find(kind.readsValue()));
+        report(entry, false, 0);
+        if (kind.readsValue()) {
+            owner.noteRead(entry != null);
+        }
+        return true;
+    }
+
+    private boolean tryWriteManaged() {
+        ManagedMap owner = Objects.requireNonNull(managed);
+        owner.evictVictims();
+        byte[] source = StructureCalls.arrayOf(operations);
+        map.key(source, keyAt, keyBytes);
+        if (kind.hasValue()) {
+            map.value(source, valueAt, valueBytes, 0);
+        }
+        for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+            if (kind.hasValue() && !owner.prepare()) {
+                map.key(source, keyAt, keyBytes);
+            }
+            BlockBuffer stored = owner.find(kind.readsValue());
+            BlockBuffer entry = live(stored);
+            boolean differs = entry != null && kind.compares() && !entry.hasValue(source, expectedAt, expectedBytes);
+            Intent.Action action = differs ? Intent.Action.KEEP : kind.action(entry != null);
+            if (action == Intent.Action.KEEP || (action == Intent.Action.WRITE ? owner.tryStore(stored, entry != null, lifeNanos)
+                    : owner.tryRemove(Objects.requireNonNull(entry)))) {
+                report(entry, differs, 0);
+                owner.finishWrite();
+                map.mergeNowAndThen();
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private @Nullable BlockBuffer live(@Nullable BlockBuffer stored) {
+        return stored == null || isPast(stored.expiry()) ? null : stored;
     }
 
     private static int bytesOf(@Nullable BlockBuffer entry) {

@@ -2,6 +2,7 @@ package io.leasehold.structures.internal.map;
 
 import io.leasehold.structures.MapOptions;
 import io.leasehold.structures.internal.handle.Share;
+import io.leasehold.structures.internal.map.feed.EventSource;
 import io.leasehold.structures.internal.map.state.MapCodecs;
 import io.leasehold.structures.internal.retry.Pacing;
 import java.util.ArrayList;
@@ -10,12 +11,14 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Where a map's entries are: in the memory that the handle changes itself, or behind a replicated log. Thread-safe.
-public interface MapStore<K, V> extends Share.Store {
+public interface MapStore<K, V> extends Share.Store, EventSource {
     MapCodecs<K, V> codecs();
 
     MapOptions options();
 
     Pacing pacing();
+
+    boolean hasEvents();
 
     @Nullable V get(K key);
 

@@ -1,18 +1,22 @@
 package io.leasehold.structures.internal.map;
 
+import com.google.common.base.Preconditions;
 import com.google.common.collect.Range;
 import io.leasehold.lease.RemoteHeap;
 import io.leasehold.lease.internal.resident.ResidentMemory;
 import io.leasehold.structures.AccessPath;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.MapOptions;
+import io.leasehold.structures.Protection;
 import io.leasehold.structures.internal.handle.Service;
 import io.leasehold.structures.internal.handle.Share;
 import io.leasehold.structures.internal.handle.StructureCalls;
 import io.leasehold.structures.internal.map.layout.MapRoot;
+import io.leasehold.structures.internal.map.layout.MapTraits;
 import io.leasehold.structures.internal.map.partition.TableImage;
 import io.leasehold.structures.internal.map.state.MapCodecs;
 import io.leasehold.structures.internal.memory.leased.LeaseTerms;
+import io.leasehold.structures.internal.replicated.protocol.Spec;
 import io.leasehold.structures.internal.type.Description;
 import io.leasehold.structures.internal.type.HandleSettings;
 import io.leasehold.structures.internal.type.HeapType;
@@ -27,11 +31,25 @@ public record MapType(String name, Root root) implements HeapType {
     public static final MapType TYPE = new MapType("map", new Root(MapRoot.MAGIC, Range.atLeast(MapRoot.bytes(0)), LeaseTerms.DEFAULT));
 
     public <K, V> Share<MapStore<K, V>> open(Opener opener, String map, Codec<K> keys, Codec<V> values, MapOptions options,
-            AccessPath path, long expectedSize, HandleSettings settings) {
-        return opener.open(Description.of(this, map, keys.name(), values.name()), settings.with(MapRoot.limitOf(options)),
-                List.of(keys, values, options, path),
-                (client, found) -> new ReplicatedMap<>(client, found, MapCodecs.of(keys, values), options, path, settings.isOneSided()),
-                new MapOpening<>(MapCodecs.of(keys, values), options, path, expectedSize));
+            AccessPath path, long expectedSize, boolean wantsEvents, HandleSettings settings) {
+        Preconditions.checkArgument(!wantsEvents || settings.replicas() > 0
+                || (settings.partitions() != HandleSettings.UNPARTITIONED && options.protection() == Protection.STRUCTURE),
+                "a map with events needs Protection.STRUCTURE, and cannot be unpartitioned");
+        WantedTraits traits = new WantedTraits(wantsEvents ? MapTraits.EVENTS : MapTraits.PLAIN, wantsEvents);
+        Description wanted = Description.of(this, map, keys.name(), values.name()).withCapacity(wantsEvents ? Spec.WITH_EVENTS : 0);
+        return opener.open(wanted, settings.with(MapRoot.limitOf(options)), List.of(keys, values, options, path), (client, found) -> {
+            traits.accept(map, traitsOf(found.spec()));
+            return new ReplicatedMap<>(client, found, MapCodecs.of(keys, values), options, path, settings.isOneSided());
+        }, new MapOpening<>(MapCodecs.of(keys, values), options, path, expectedSize, traits));
+    }
+
+    private static MapTraits traitsOf(Spec spec) {
+        return spec.hasEvents() ? MapTraits.EVENTS : MapTraits.PLAIN;
+    }
+
+    @Override
+    public Optional<Description> recognise(Spec spec) {
+        return HeapType.super.recognise(spec).map(found -> found.withCapacity(0).withOptions(traitsOf(spec).options()));
     }
 
     @Override
@@ -52,6 +70,6 @@ public record MapType(String name, Root root) implements HeapType {
     @Override
     public Optional<Service> serve(byte code, ByteBuffer description, ResidentMemory memory) {
         return code != StructureCalls.MAP ? Optional.empty()
-                : Optional.of(new MapService(memory, StructureCalls.getName(description), StructureCalls.getName(description)));
+                : Optional.of(MapService.open(memory, StructureCalls.getName(description), StructureCalls.getName(description)));
     }
 }

@@ -14,6 +14,7 @@ import io.leasehold.structures.MapOptions;
 import io.leasehold.structures.internal.handle.Handle;
 import io.leasehold.structures.internal.handle.Origin;
 import io.leasehold.structures.internal.map.layout.MapRoot;
+import io.leasehold.structures.internal.map.layout.NewMap;
 import io.leasehold.structures.internal.map.partition.Cell;
 import io.leasehold.structures.internal.map.partition.Table;
 import io.leasehold.structures.internal.map.state.MapCodecs;
@@ -37,10 +38,10 @@ public record PartitionMover(Table table, Pacing pacing) {
     <K, V> Handle<MapEngine<K, V>> attach(RemoteHeap heap, MapCodecs<K, V> codecs, MapOptions options, AccessPath path, long expected) {
         MapRoot model = table.image().model();
         MapOptions shaped = options.withGroupsPerSubtable(model.shape().groups()).withMaxDepth(model.maxDepth());
+        NewMap fresh = new NewMap(expected, OptionalInt.of(model.seed()), model.traits().dividedBy(table.image().count()));
         Origin origin = new Origin(table.at(heap.root().node()), heap, options.protection(), LeaseTerms.DEFAULT, pacing);
         return Handle.open(table.name(), origin, MapRoot.limitOf(options), memory -> MapEngine.of(
-                MapContext.open(table.name(), memory, shaped, codecs.keys(), codecs.values(), expected, OptionalInt.of(model.seed())),
-                path));
+                MapContext.open(table.name(), memory, shaped, codecs.keys(), codecs.values(), fresh), path));
     }
 
     private DirectMap<byte[], byte[]> open(RemoteHeap heap, long expected) {

@@ -34,19 +34,21 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /// A map of an unreplicated cluster, whose keys are divided among ordinary maps that each lie on one node. Thread-safe.
-final class PartitionedMap<K, V> implements MapStore<K, V> {
+final class PartitionedMap<K, V> implements UnreplicatedMap<K, V> {
     private static final System.Logger LOG = System.getLogger(PartitionedMap.class.getName());
     private static final Executor THREADS = task -> Threads.virtual("leasehold-batch").start(task);
 
     private final MapCodecs<K, V> codecs;
     private final MapOptions options;
     private final Pacing pacing;
+    private final boolean hasEvents;
     private final Hasher64 hasher;
     private final List<Partition<K, V>> partitions;
     private volatile boolean isClosed;
@@ -56,6 +58,7 @@ final class PartitionedMap<K, V> implements MapStore<K, V> {
         this.codecs = codecs;
         this.options = options;
         pacing = mover.pacing();
+        hasEvents = mover.table().image().model().traits().isManaged();
         // With the partitions' own seed, each would get only some of the hashes.
         hasher = Hashing.xxh3_64(~mover.table().image().model().seed());
         int count = mover.table().image().count();
@@ -118,7 +121,10 @@ final class PartitionedMap<K, V> implements MapStore<K, V> {
     }
 
     private int indexOf(K key, @Nullable MemorySegment stored) {
-        byte[] bytes = stored != null ? stored.toArray(ValueLayout.JAVA_BYTE) : ArrayCodec.encode(codecs.keys(), key);
+        return indexOf(stored != null ? stored.toArray(ValueLayout.JAVA_BYTE) : ArrayCodec.encode(codecs.keys(), key));
+    }
+
+    private int indexOf(byte[] bytes) {
         return (int) Math.unsignedMultiplyHigh(hasher.hashBytesToLong(bytes), partitions.size());
     }
 
@@ -135,6 +141,26 @@ final class PartitionedMap<K, V> implements MapStore<K, V> {
     @Override
     public Pacing pacing() {
         return pacing;
+    }
+
+    @Override
+    public boolean hasEvents() {
+        return hasEvents;
+    }
+
+    @Override
+    public int partitions() {
+        return partitions.size();
+    }
+
+    @Override
+    public <T extends @Nullable Object> T onPartition(int index, Function<DirectMap<K, V>, T> use) {
+        return use.apply(partitions.get(index).map());
+    }
+
+    @Override
+    public <T extends @Nullable Object> T onKey(byte[] key, Function<DirectMap<K, V>, T> use) {
+        return onPartition(indexOf(key), use);
     }
 
     @Override

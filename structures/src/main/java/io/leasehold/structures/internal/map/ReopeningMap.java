@@ -6,14 +6,15 @@ import io.leasehold.structures.internal.map.state.MapCodecs;
 import io.leasehold.structures.internal.retry.Pacing;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Opens the name of a cluster's map again when the map is gone, for caches. The next one may have another layout. Thread-safe.
-final class ReopeningMap<K, V> implements MapStore<K, V> {
-    private final Replaceable<MapStore<K, V>> store;
+final class ReopeningMap<K, V> implements UnreplicatedMap<K, V> {
+    private final Replaceable<UnreplicatedMap<K, V>> store;
 
-    ReopeningMap(Replaceable<MapStore<K, V>> store) {
+    ReopeningMap(Replaceable<UnreplicatedMap<K, V>> store) {
         this.store = store;
     }
 
@@ -30,6 +31,27 @@ final class ReopeningMap<K, V> implements MapStore<K, V> {
     @Override
     public Pacing pacing() {
         return store.current().pacing();
+    }
+
+    @Override
+    public boolean hasEvents() {
+        return store.current().hasEvents();
+    }
+
+    @Override
+    public int partitions() {
+        return store.current().partitions();
+    }
+
+    @Override
+    public <T extends @Nullable Object> T onPartition(int index, Function<DirectMap<K, V>, T> use) {
+        // The next map may have fewer.
+        return store.<T>apply(map -> map.onPartition(Math.min(index, map.partitions() - 1), use));
+    }
+
+    @Override
+    public <T extends @Nullable Object> T onKey(byte[] key, Function<DirectMap<K, V>, T> use) {
+        return store.<T>apply(map -> map.onKey(key, use));
     }
 
     @Override

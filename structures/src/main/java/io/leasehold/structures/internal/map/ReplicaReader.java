@@ -111,8 +111,15 @@ public final class ReplicaReader {
 
     /// The value of a key, if it has one.
     @Nullable MemorySegment get(byte[] key) {
-        byte[] row = this.<byte @Nullable []>read(table -> table.get(key), deadline -> rowsThroughLog(List.of(key), deadline).getFirst());
-        return valueOf(key, row);
+        return valueOf(key, row(key, () -> { }));
+    }
+
+    /// The row of a key, which may be due. `onLog` runs if the read has to go through the log.
+    byte @Nullable [] row(byte[] key, Runnable onLog) {
+        return this.<byte @Nullable []>read(table -> table.get(key), deadline -> {
+            onLog.run();
+            return rowsThroughLog(List.of(key), deadline).getFirst();
+        });
     }
 
     /// As [#get], for each key.
@@ -126,7 +133,7 @@ public final class ReplicaReader {
     }
 
     /// Only the log decides that an entry has expired. A write with an earlier time might otherwise find it after a read had not.
-    private @Nullable MemorySegment valueOf(byte[] key, byte @Nullable [] row) {
+    @Nullable MemorySegment valueOf(byte[] key, byte @Nullable [] row) {
         byte[] decided = row != null && seemsDue(row) ? rowsThroughLog(List.of(key), client.begin(what)).getFirst() : row;
         return decided == null ? null : Row.value(decided);
     }

@@ -12,6 +12,8 @@ import io.leasehold.structures.Protection;
 import io.leasehold.structures.internal.handle.Handle;
 import io.leasehold.structures.internal.handle.Origin;
 import io.leasehold.structures.internal.map.layout.MapRoot;
+import io.leasehold.structures.internal.map.layout.MapTraits;
+import io.leasehold.structures.internal.map.layout.NewMap;
 import io.leasehold.structures.internal.map.state.MapCodecs;
 import io.leasehold.structures.internal.map.state.MapContext;
 import io.leasehold.structures.internal.memory.leased.LeaseTerms;
@@ -42,7 +44,8 @@ public final class ReplicaTable implements AutoCloseable {
                 () -> heap.in(session.successor(Duration.ZERO)).caller().orElse(null) instanceof ResidentCaller caller ? caller : null);
         handle = Handle.open(heap.name(), new Origin(session, heap, Protection.STRUCTURE, LeaseTerms.DEFAULT, pacing),
                 MapRoot.limitOf(options),
-                memory -> MapEngine.of(MapContext.open(heap.name(), memory, options, Codec.BYTES, MapCodecs.ROWS, 0, seed), path));
+                memory -> MapEngine.of(MapContext.open(heap.name(), memory, options, Codec.BYTES, MapCodecs.ROWS,
+                        new NewMap(0, seed, MapTraits.PLAIN)), path));
     }
 
     /// Creates a table.

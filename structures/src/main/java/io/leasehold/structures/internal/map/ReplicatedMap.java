@@ -4,6 +4,9 @@ import com.google.common.hash.Hashing;
 import io.leasehold.structures.AccessPath;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.MapOptions;
+import io.leasehold.structures.NearCache;
+import io.leasehold.structures.internal.map.feed.EventPage;
+import io.leasehold.structures.internal.map.feed.Position;
 import io.leasehold.structures.internal.map.state.MapCodecs;
 import io.leasehold.structures.internal.replicated.ClusterClient;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
@@ -19,6 +22,7 @@ import io.leasehold.structures.internal.value.ArrayCodec;
 import io.leasehold.structures.internal.value.Stored;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -42,9 +46,10 @@ public final class ReplicatedMap<K, V> implements MapStore<K, V> {
     private final String what;
     private final MapCodecs<K, V> codecs;
     private final MapOptions options;
+    private final boolean hasEvents;
     private final List<Partition> partitions;
 
-    private record Partition(Place place, ReplicaReader reader) {
+    private record Partition(Place place, ReplicaReader reader, ReplicaEvents events) {
     }
 
     /// An operation on one key, and the edit that it has come to.
@@ -113,10 +118,16 @@ public final class ReplicatedMap<K, V> implements MapStore<K, V> {
         this.options = options;
         String map = "map '" + structure.spec().name() + "'";
         what = " of " + map;
-        // The partitions share the handle's bound on cached locations.
-        MapOptions each = options.withLocationCacheEntries(options.locationCacheEntries() / structure.places().size());
-        partitions = structure.places().stream()
-                .map(place -> new Partition(place, new ReplicaReader(client, place, map, each, path, isOneSided))).toList();
+        hasEvents = structure.spec().hasEvents();
+        // The partitions share the handle's bounds on its caches.
+        int count = structure.places().size();
+        NearCache followed = hasEvents && options.nearCache() instanceof NearCache.Within(Duration staleness, int entries)
+                ? NearCache.within(staleness, Math.ceilDiv(entries, count)) : NearCache.none();
+        MapOptions each = options.withLocationCacheEntries(options.locationCacheEntries() / count)
+                .withNearCache(followed instanceof NearCache.None ? options.nearCache() : NearCache.none());
+        partitions = structure.places().stream().map(place -> new Partition(place,
+                new ReplicaReader(client, place, map, each, path, isOneSided), new ReplicaEvents(client, place, map, followed, isOneSided)))
+                .toList();
     }
 
     private byte[] encodeKey(K key) {
@@ -149,9 +160,30 @@ public final class ReplicatedMap<K, V> implements MapStore<K, V> {
     }
 
     @Override
+    public boolean hasEvents() {
+        return hasEvents;
+    }
+
+    @Override
+    public int partitions() {
+        return partitions.size();
+    }
+
+    @Override
+    public EventPage events(int partition, Position after) {
+        return partitions.get(partition).events.read(after, true);
+    }
+
+    @Override
+    public void awaitEvents(int partition, Position after) {
+        partitions.get(partition).events.await(after);
+    }
+
+    @Override
     public @Nullable V get(K key) {
         byte[] bytes = encodeKey(key);
-        MemorySegment value = partitionOf(bytes).reader.get(bytes);
+        Partition partition = partitionOf(bytes);
+        MemorySegment value = partition.events.get(bytes, partition.reader);
         return value == null ? null : codecs.values().decode(value);
     }
 
@@ -182,7 +214,17 @@ public final class ReplicatedMap<K, V> implements MapStore<K, V> {
         // Partitions are equal by identity, since their readers are.
         Map<Partition, List<Step>> steps = IntStream.range(0, keys.size()).mapToObj(i -> new Step(keys.get(i), intents.apply(i)))
                 .collect(Collectors.groupingBy(step -> partitionOf(step.key)));
-        steps.forEach((partition, some) -> runAll(partition, some, deadline));
+        steps.forEach((partition, some) -> {
+            try {
+                runAll(partition, some, deadline);
+            } finally {
+                for (Step step : some) {
+                    if (step.intent.writes()) {
+                        partition.events.noteWrite(step.key);
+                    }
+                }
+            }
+        });
     }
 
     private void runAll(Partition partition, List<Step> steps, Deadline deadline) {

@@ -6,6 +6,7 @@ import io.leasehold.lease.internal.resident.ResidentMemory;
 import io.leasehold.structures.internal.handle.Service;
 import io.leasehold.structures.internal.memory.leased.LeaseTerms;
 import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 
@@ -26,6 +27,11 @@ public interface HeapType extends StructureType {
     }
 
     Root root();
+
+    /// Whether a root that begins with `header` is of this kind.
+    default boolean claims(MemorySegment header, long rootBytes) {
+        return root().claims(header.get(ValueLayout.JAVA_LONG_UNALIGNED, 0), rootBytes);
+    }
 
     /// Describes a structure by the start of its finished root.
     ///

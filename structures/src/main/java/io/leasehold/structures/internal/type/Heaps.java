@@ -151,7 +151,7 @@ public record Heaps(Opener opener) {
 
     private Optional<HeapType> typeOf(RemoteHeap heap, MemorySegment header) {
         return opener.types().stream().filter(HeapType.class::isInstance).map(HeapType.class::cast)
-                .filter(type -> type.root().claims(firstWord(header), heap.rootBytes() - trailerBytes())).findFirst();
+                .filter(type -> type.claims(header, heap.rootBytes() - trailerBytes())).findFirst();
     }
 
     private static long firstWord(MemorySegment header) {

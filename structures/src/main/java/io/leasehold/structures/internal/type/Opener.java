@@ -117,10 +117,12 @@ public record Opener(Supplier<Session> connection, Pacing pacing, List<Structure
         Replication catalogue = replication(settings.timeout()).orElse(null);
         Structure found = catalogue == null ? null
                 : (settings.recreates() ? catalogue.find(name) : catalogue.open(wanted, settings)).orElse(null);
+        if (found != null) {
+            wanted.require(recognise(found.spec()));
+        }
         Preconditions.checkArgument(!settings.recreates() || (found == null && replicas == 0),
                 "recreateIfLost is for unreplicated structures");
         if (catalogue != null && found != null) {
-            wanted.require(recognise(found.spec()));
             Preconditions.checkArgument(replicas == 0 || replicas == found.replicas(), "'%s' was created with %s replicas, not %s", name,
                     found.replicas(), replicas);
             return shares.of(List.of(catalogue.client().peers().cluster(), found, wanted, settings, options), name,

@@ -139,13 +139,12 @@ public final class CheckedMemory implements ResidentMemory {
     }
 
     @Override
-    public void reserve(HeapKind kind, int lengthBytes) {
-        if (!has(kind, lengthBytes)) {
-            residence.replenish(kind, NodeMemory.roundUp(lengthBytes));
-            if (!has(kind, lengthBytes)) {
-                throw new Declined("the node has no memory at hand");
-            }
+    public boolean tryReserve(HeapKind kind, int lengthBytes) {
+        if (has(kind, lengthBytes)) {
+            return true;
         }
+        residence.replenish(kind, NodeMemory.roundUp(lengthBytes));
+        return has(kind, lengthBytes);
     }
 
     @Override

@@ -27,6 +27,10 @@ public final class BlockBuffer {
         return memory.word(block + KeyValueBlock.EXPIRY_OFFSET);
     }
 
+    public static int readKeyBytes(ResidentMemory memory, long block) {
+        return Math.clamp((int) memory.word(block + KeyValueBlock.KEY_LENGTH_OFFSET), 0, KeyValueBlock.KEY_BYTES_MAX);
+    }
+
     private void resize(int newLength) {
         length = newLength;
         if (bytes.length < length) {
@@ -56,6 +60,19 @@ public final class BlockBuffer {
         fields.putInt(KeyValueBlock.KEY_LENGTH_OFFSET, keyBytes).putInt(KeyValueBlock.VALUE_LENGTH_OFFSET, valueBytes);
         System.arraycopy(key, keyAt, bytes, HEADER_BYTES, keyBytes);
         System.arraycopy(value, valueAt, bytes, HEADER_BYTES + keyBytes, valueBytes);
+    }
+
+    /// Begins a block with the key and the value of another; [#seal] must follow.
+    public void fill(BlockBuffer other) {
+        fill(other.bytes, HEADER_BYTES, other.keyBytes, other.bytes, HEADER_BYTES + other.keyBytes, other.valueBytes);
+    }
+
+    /// Lets go of the block and its array, if that is longer than `lengthBytes`.
+    public void trim(int lengthBytes) {
+        if (bytes.length > lengthBytes) {
+            bytes = new byte[0];
+            resize(HEADER_BYTES);
+        }
     }
 
     /// Completes the header.
@@ -127,6 +144,10 @@ public final class BlockBuffer {
     /// A view of the value, until the next block.
     public ByteBuffer value() {
         return value.limit(blockBytes()).position(HEADER_BYTES + keyBytes);
+    }
+
+    public byte[] copyOfKey() {
+        return Arrays.copyOfRange(bytes, HEADER_BYTES, HEADER_BYTES + keyBytes);
     }
 
     public byte[] copyOfValue() {

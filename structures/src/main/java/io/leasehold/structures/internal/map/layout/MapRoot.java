@@ -1,5 +1,6 @@
 package io.leasehold.structures.internal.map.layout;
 
+import com.google.common.collect.ImmutableMap;
 import com.google.common.math.LongMath;
 import io.leasehold.structures.MapOptions;
 import io.leasehold.structures.internal.memory.Access;
@@ -17,7 +18,6 @@ import java.math.RoundingMode;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalInt;
 
 /// The root of a map: what it is, how many entries it has, and the directory of its subtables.
 ///
@@ -27,7 +27,7 @@ import java.util.OptionalInt;
 ///        0 | magic          | hash seed      | groups:4  | room:4    | limit:4 |
 ///       64 | length:4 | name of the key codec                                  |
 ///      128 | length:4 | name of the value codec                                |
-///      192 | cursor         | due            | unused                          |
+///      192 | cursor         | due            | MapTraits:40           | events |
 ///      256 | 16 counters, 64 bytes apart          (fetch-and-add only)         |
 ///     1280 | depth of the directory                                            |
 ///     1344 | entries: depth:8 | 0:14 | block:42,  8 bytes × 2^room              |
@@ -45,7 +45,8 @@ import java.util.OptionalInt;
 /// @param shape of the subtables
 /// @param rootDepth of the deepest directory that the root has room for
 /// @param maxDepth of the directory
-public record MapRoot(long address, int seed, SubtableShape shape, int rootDepth, int maxDepth) {
+/// @param traits as it was created
+public record MapRoot(long address, int seed, SubtableShape shape, int rootDepth, int maxDepth, MapTraits traits) {
     /// "LHMAP", and the format in the lowest byte. Another format is refused. Format 2: subtables may be merged, entries
     /// expire; 3: keys are hashed by XXH3.
     public static final long MAGIC = 0x4C48_4D41_5000_0003L;
@@ -53,6 +54,8 @@ public record MapRoot(long address, int seed, SubtableShape shape, int rootDepth
     public static final long UPGRADED_MAGIC = MAGIC + 1;
     /// Format 5 has no entries itself, but leads to partitions, which are maps of the formats above.
     public static final long PARTITIONED_MAGIC = MAGIC + 2;
+    /// Format 6 is format 4 with [MapTraits]. Released clients would write such a map themselves, so they must refuse it.
+    public static final long MANAGED_MAGIC = MAGIC + 3;
     /// A new root has room for no deeper directory: 8 KiB, which serve about a million entries.
     public static final int ROOT_DEPTH_MAX = 10;
     static final int KEY_CODEC_OFFSET = 64;
@@ -84,17 +87,14 @@ public record MapRoot(long address, int seed, SubtableShape shape, int rootDepth
 
     /// Opens the map in `memory`, making it first if there is none.
     ///
-    /// @param expectedSize the entries that a new map gets subtables for
-    /// @param seed of a new map's hash, unless it is to be random
     /// @throws IllegalArgumentException if it has other codecs, or is no map
-    public static MapRoot open(Memory memory, MapOptions options, String keyCodec, String valueCodec, long expectedSize,
-            OptionalInt seed) {
+    public static MapRoot open(Memory memory, MapOptions options, String keyCodec, String valueCodec, NewMap fresh) {
         CodecName.check(keyCodec);
         CodecName.check(valueCodec);
         RetryBudget budget = limitOf(options).budget(memory, "opening of a map");
         try (Access access = memory.access()) {
             if (magic(memory, access, budget) == 0) {
-                create(memory, options, keyCodec, valueCodec, expectedSize, seed, budget);
+                create(memory, options, keyCodec, valueCodec, fresh, budget);
             }
             // Read after the magic, which is written after all that is read here.
             return decode(memory.root(), header(memory, access, budget), keyCodec, valueCodec);
@@ -105,7 +105,8 @@ public record MapRoot(long address, int seed, SubtableShape shape, int rootDepth
     ///
     /// @throws IllegalArgumentException if the map has other codecs, or is no map
     public static MapRoot decode(long address, MemorySegment header, String keyCodec, String valueCodec) {
-        if (header.get(LittleEndian.LONG, 0) != MAGIC && header.get(LittleEndian.LONG, 0) != UPGRADED_MAGIC) {
+        long format = header.get(LittleEndian.LONG, 0);
+        if (format != MAGIC && format != UPGRADED_MAGIC && format != MANAGED_MAGIC) {
             throw new IllegalArgumentException("there is no map of this format here: its first word is 0x"
                     + Long.toHexString(header.get(LittleEndian.LONG, 0)) + ", not 0x" + Long.toHexString(MAGIC));
         }
@@ -117,11 +118,12 @@ public record MapRoot(long address, int seed, SubtableShape shape, int rootDepth
             throw new IllegalArgumentException("the map's root is damaged: its directory may be deeper than " + HashBits.DEPTH_MAX);
         }
         return new MapRoot(address, header.get(LittleEndian.INT, SEED_OFFSET),
-                new SubtableShape(header.get(LittleEndian.INT, SHAPE_OFFSET)), rootDepth, maxDepth);
+                new SubtableShape(header.get(LittleEndian.INT, SHAPE_OFFSET)), rootDepth, maxDepth, MapTraits.read(header));
     }
 
     /// The first [#HEADER_BYTES] of a new root, without the magic.
-    public static MemorySegment newHeader(MapOptions options, String keyCodec, String valueCodec, int seed, int rootDepth) {
+    public static MemorySegment newHeader(MapOptions options, String keyCodec, String valueCodec, int seed, int rootDepth,
+            MapTraits traits) {
         MemorySegment header = Arena.ofAuto().allocate(HEADER_BYTES, Long.BYTES);
         header.set(LittleEndian.INT, SEED_OFFSET, seed);
         header.set(LittleEndian.INT, SHAPE_OFFSET, options.groupsPerSubtable());
@@ -129,6 +131,7 @@ public record MapRoot(long address, int seed, SubtableShape shape, int rootDepth
         header.set(LittleEndian.INT, MAX_DEPTH_OFFSET, options.maxDepth() > rootDepth ? options.maxDepth() : 0);
         putName(header, KEY_CODEC_OFFSET, keyCodec);
         putName(header, VALUE_CODEC_OFFSET, valueCodec);
+        traits.write(header);
         return header;
     }
 
@@ -140,7 +143,8 @@ public record MapRoot(long address, int seed, SubtableShape shape, int rootDepth
     /// The [MapOptions] that the first bytes of a root store.
     public static Map<String, Long> options(MemorySegment header) {
         long maxDepth = Math.max(header.get(LittleEndian.INT, ROOT_DEPTH_OFFSET), header.get(LittleEndian.INT, MAX_DEPTH_OFFSET));
-        return Map.of("groupsPerSubtable", (long) header.get(LittleEndian.INT, SHAPE_OFFSET), "maxDepth", maxDepth);
+        return ImmutableMap.<String, Long>builder().put("groupsPerSubtable", (long) header.get(LittleEndian.INT, SHAPE_OFFSET))
+                .put("maxDepth", maxDepth).putAll(MapTraits.read(header).options()).buildOrThrow();
     }
 
     public long counterAddress(int counter) {
@@ -160,6 +164,11 @@ public record MapRoot(long address, int seed, SubtableShape shape, int rootDepth
     /// The address of the instant before which no round is due.
     public long janitorDueAddress() {
         return janitorAddress() + Long.BYTES;
+    }
+
+    /// The address of the number of the last event, which listeners watch.
+    public long eventsAddress() {
+        return address + HEADER_BYTES - Long.BYTES;
     }
 
     public long depthAddress() {
@@ -198,8 +207,7 @@ public record MapRoot(long address, int seed, SubtableShape shape, int rootDepth
         return (entry & BLOCK_MASK) * Memory.GRANULE;
     }
 
-    private static void create(Memory memory, MapOptions options, String keyCodec, String valueCodec, long expectedSize,
-            OptionalInt seed, RetryBudget budget) {
+    private static void create(Memory memory, MapOptions options, String keyCodec, String valueCodec, NewMap fresh, RetryBudget budget) {
         if (memory.rootBytes() < bytes(0)) {
             throw new IllegalArgumentException("a map takes a root of " + bytes(0) + " bytes, this one has " + memory.rootBytes());
         }
@@ -212,13 +220,14 @@ public record MapRoot(long address, int seed, SubtableShape shape, int rootDepth
                 if (magic(memory, access, budget) != 0) {
                     return;
                 }
-                int depth = Math.min(rootDepth, FirstSubtables.depthFor(expectedSize, shape));
+                int depth = Math.min(rootDepth, FirstSubtables.depthFor(fresh.expectedSize(), shape));
                 MemorySegment directory = FirstSubtables.write(memory, access, shape, depth);
-                MemorySegment header = newHeader(options, keyCodec, valueCodec, seed.orElseGet(memory.random()::nextInt), rootDepth);
+                MemorySegment header = newHeader(options, keyCodec, valueCodec, fresh.seed().orElseGet(memory.random()::nextInt), rootDepth,
+                        fresh.traits());
                 exclusive.write(memory.root(), header);
                 exclusive.writeWord(memory.root() + DEPTH_OFFSET, depth);
                 exclusive.write(memory.root() + ENTRIES_OFFSET, directory);
-                exclusive.writeWord(memory.root(), MAGIC);
+                exclusive.writeWord(memory.root(), fresh.traits().isManaged() ? MANAGED_MAGIC : MAGIC);
                 return;
             } catch (StaleAccess e) {
                 // Whoever was faster has made the map, or it is made again from the start.

@@ -10,6 +10,7 @@ import io.leasehold.lease.Session;
 import io.leasehold.lease.internal.names.Roster;
 import io.leasehold.structures.MapOptions;
 import io.leasehold.structures.internal.map.layout.MapRoot;
+import io.leasehold.structures.internal.map.layout.MapTraits;
 import io.leasehold.structures.internal.type.HandleSettings;
 import io.leasehold.structures.internal.value.CodecName;
 import java.time.Duration;
@@ -49,9 +50,10 @@ public record NewTable(Session now, RemoteHeap root, RandomGenerator random) {
     /// Returns what the root holds afterwards. A rival may have made anything of it, since all creators take this lease.
     ///
     /// @param partitions 0 for the default
-    public TableImage create(List<Integer> nodes, int partitions, MapOptions options, List<String> codecs) {
+    public TableImage create(List<Integer> nodes, int partitions, MapOptions options, List<String> codecs, MapTraits traits) {
         codecs.forEach(CodecName::check);
-        int count = partitions > 0 ? partitions : Math.ceilDiv(PARTITIONS_MIN, nodes.size()) * nodes.size();
+        int count = partitions > 0 ? partitions
+                : (int) Math.min(traits.partitionsMax(), (long) Math.ceilDiv(PARTITIONS_MIN, nodes.size()) * nodes.size());
         int rootDepth = Math.min(options.maxDepth(), MapRoot.ROOT_DEPTH_MAX);
         try (Lease lease = root.acquire(LeaseRequest.write(root.root(), TableImage.BYTES, TERM).withPatience(options.timeout())
                 .autoExtended())) {
@@ -61,8 +63,8 @@ public record NewTable(Session now, RemoteHeap root, RandomGenerator random) {
             }
             // The heaps come first, so that one which is missing later is known to be lost.
             List<Cell> cells = place(new ArrayDeque<>(nodes), count, MapRoot.bytes(rootDepth));
-            TableImage made = TableImage.of(MapRoot.newHeader(options, codecs.getFirst(), codecs.getLast(), random.nextInt(), rootDepth),
-                    cells);
+            TableImage made = TableImage.of(MapRoot.newHeader(options, codecs.getFirst(), codecs.getLast(), random.nextInt(), rootDepth,
+                    traits), cells);
             made.writeRoot(lease);
             return made;
         }

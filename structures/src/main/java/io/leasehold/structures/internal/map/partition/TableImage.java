@@ -90,10 +90,10 @@ public final class TableImage {
         return MapRoot.codecNames(bytes());
     }
 
-    /// The seed and shape of each partition.
+    /// The seed and shape of each partition, and the traits of the whole.
     public MapRoot model() {
         long[] plain = words.clone();
-        plain[0] = MapRoot.MAGIC;
+        plain[0] = MapRoot.MANAGED_MAGIC;
         return MapRoot.decode(0, MemorySegment.ofArray(plain), codecs().getFirst(), codecs().getLast());
     }
 

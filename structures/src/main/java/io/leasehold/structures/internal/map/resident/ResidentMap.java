@@ -12,6 +12,7 @@ import io.leasehold.structures.internal.map.layout.HashBits;
 import io.leasehold.structures.internal.map.layout.HeaderWord;
 import io.leasehold.structures.internal.map.layout.KeyValueBlock;
 import io.leasehold.structures.internal.map.layout.MapRoot;
+import io.leasehold.structures.internal.map.layout.MapTraits;
 import io.leasehold.structures.internal.map.layout.SlotWord;
 import io.leasehold.structures.internal.map.resize.Resizer;
 import io.leasehold.structures.internal.map.state.SizeCounters;
@@ -27,11 +28,15 @@ import org.jspecify.annotations.Nullable;
 public final class ResidentMap {
     /// A longer value goes one-sidedly, since the node would have to buffer it.
     private static final int READ_BYTES_MAX = 32 << 10;
+    private static final byte[] NO_SOURCE = {};
     private static final int NONE = -1;
     private static final int RACED = -2;
+    /// In place of the length of a key.
+    private static final int ANY_KEY = -1;
 
     private final ResidentMemory memory;
     private final boolean hasRivals;
+    private final int readBytesMax;
     private final MapRoot root;
     private final long firstWord;
     private final Hasher64 hasher;
@@ -44,7 +49,7 @@ public final class ResidentMap {
     private @Nullable Prefetcher prefetcher;
     private int removals;
 
-    private byte[] source = {};
+    private byte[] source = NO_SOURCE;
     private int keyAt;
     private int keyBytes;
     private long hash;
@@ -62,10 +67,9 @@ public final class ResidentMap {
 
     /// Opens the map in `memory`.
     ///
-    /// @param hasRivals whether anybody else may insert while the engine does
+    /// @param hasRivals whether anybody else may insert while the engine does, unless the map is managed
     /// @throws IllegalArgumentException if there is none with these codecs
     public ResidentMap(ResidentMemory memory, String keyCodec, String valueCodec, boolean hasRivals) {
-        this.hasRivals = hasRivals;
         this.memory = memory;
         // A creator writes the first word last.
         if (memory.rootBytes() < MapRoot.bytes(0) || memory.word(memory.root()) == 0) {
@@ -74,6 +78,8 @@ public final class ResidentMap {
         byte[] header = new byte[MapRoot.HEADER_BYTES];
         memory.read(memory.root(), header, 0, header.length);
         root = MapRoot.decode(memory.root(), MemorySegment.ofArray(header), keyCodec, valueCodec);
+        this.hasRivals = hasRivals && !root.traits().isManaged();
+        readBytesMax = root.traits().isManaged() ? KeyValueBlock.bytes(0, MapTraits.ENTRY_BYTES_MAX) : READ_BYTES_MAX;
         firstWord = BlockBuffer.firstWord(KeyValueBlock.codecId(keyCodec), KeyValueBlock.codecId(valueCodec));
         hasher = Hashing.xxh3_64(root.seed());
         directory = new ResidentDirectory(memory, root);
@@ -104,10 +110,52 @@ public final class ResidentMap {
         pair.locate(hash);
     }
 
+    /// Begins with whichever key has `wanted` as its hash. Its entry can be removed or copied, but not inserted.
+    public void anyKey(long wanted) {
+        keyBytes = ANY_KEY;
+        hash = wanted;
+        pair.locate(hash);
+    }
+
     /// Sets the value that [#tryStore] writes.
     public void value(byte[] bytes, int at, int length, long expiry) {
         made.fill(source, keyAt, keyBytes, bytes, at, length);
         made.seal(firstWord, hash, expiry);
+    }
+
+    /// Has [#tryStore] write what was found with its value again, with another expiry.
+    public void copyFound(long expiry) {
+        made.fill(found);
+        setExpiry(expiry);
+    }
+
+    public void setExpiry(long expiry) {
+        made.seal(firstWord, hash, expiry);
+    }
+
+    /// The block that [#tryStore] writes.
+    public BlockBuffer made() {
+        return made;
+    }
+
+    public MapRoot root() {
+        return root;
+    }
+
+    public long hash() {
+        return hash;
+    }
+
+    /// The subtable of the key's buckets if the last lookup has found neither the key nor room for it; otherwise 0.
+    public long fullSubtable() {
+        return index == NONE && pair.chooseEmpty(hash) == BucketPair.FULL ? subtable : 0;
+    }
+
+    /// Lets go of the last request, and of the room for a long block.
+    public void trim() {
+        source = NO_SOURCE;
+        found.trim(2 * READ_BYTES_MAX);
+        made.trim(2 * READ_BYTES_MAX);
     }
 
     /// Whether the memory for the value is at hand.
@@ -166,14 +214,15 @@ public final class ResidentMap {
 
     private boolean readIfOfKey() {
         int units = SlotWord.units(candidate);
-        int keyEnd = KeyValueBlock.bytes(keyBytes, 0);
+        int wantedBytes = keyBytes != ANY_KEY ? keyBytes : BlockBuffer.readKeyBytes(memory, SlotWord.address(candidate));
+        int keyEnd = KeyValueBlock.bytes(wantedBytes, 0);
         int bytes = units == SlotWord.LARGE ? keyEnd : readsValue ? units * Memory.GRANULE : Math.min(keyEnd, units * Memory.GRANULE);
         found.read(memory, SlotWord.address(candidate), bytes);
-        if (found.hash() != hash || found.keyBytes() != keyBytes) {
+        if (found.hash() != hash || found.keyBytes() != wantedBytes) {
             return false;
         }
         if (units == SlotWord.LARGE && readsValue) {
-            if (!found.hasLengths() || found.blockBytes() > READ_BYTES_MAX) {
+            if (!found.hasLengths() || found.blockBytes() > readBytesMax) {
                 throw new Declined("the value is too long for a call");
             }
             found.read(memory, SlotWord.address(candidate), found.blockBytes());
@@ -182,7 +231,7 @@ public final class ResidentMap {
                 || (readsValue && !found.isValueIntact())) {
             throw new Declined("a block is damaged");
         }
-        return found.hasKey(source, keyAt, keyBytes);
+        return keyBytes == ANY_KEY || found.hasKey(source, keyAt, keyBytes);
     }
 
     /// Stores the value, in place of the entry that was found or as a new one.
@@ -292,6 +341,13 @@ public final class ResidentMap {
 
     /// Removes the entries of one subtable that have expired.
     public Expired expire(long suffix, LongPredicate isPast) {
+        return expire(suffix, isPast, null);
+    }
+
+    /// The same for a caller that removes each entry itself.
+    ///
+    /// @param remover takes the hash of a key, and returns whether it has removed its entry
+    public Expired expire(long suffix, LongPredicate isPast, @Nullable LongPredicate remover) {
         hash = suffix;
         ResidentSubtable table = resizer().read(suffix);
         int entries = 0;
@@ -300,7 +356,8 @@ public final class ResidentMap {
             for (int i = 0; i < table.words.length && 2 * removed < memory.atomicsMax(); i++) {
                 long entry = table.words[i];
                 entries += table.isEntry(i) ? 1 : 0;
-                if (table.isEntry(i) && !SlotWord.isFrozen(entry) && hasExpired(entry, isPast) && remove(table.addressOf(i), entry)) {
+                if (table.isEntry(i) && !SlotWord.isFrozen(entry) && hasExpired(entry, isPast)
+                        && (remover != null ? remover.test(found.hash()) : remove(table.addressOf(i), entry))) {
                     removed++;
                 }
             }

@@ -6,12 +6,12 @@ import io.leasehold.structures.Codec;
 import io.leasehold.structures.MapOptions;
 import io.leasehold.structures.Protection;
 import io.leasehold.structures.internal.map.layout.MapRoot;
+import io.leasehold.structures.internal.map.layout.NewMap;
 import io.leasehold.structures.internal.map.layout.SlotWord;
 import io.leasehold.structures.internal.map.layout.SubtableShape;
 import io.leasehold.structures.internal.memory.FormatUpgrade;
 import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.retry.RetryBudget;
-import java.util.OptionalInt;
 
 /// What the operations of one handle on a map have in common.
 ///
@@ -31,22 +31,19 @@ public record MapContext<K, V>(String name, Memory memory, MapOptions options, M
         SizeCounters counters, LocationCache locations, Hasher64 hasher,
         ExpiryClock expiry, NearEntries near, FormatUpgrade upgrade) {
     public static <K, V> MapContext<K, V> open(String name, Memory memory, MapOptions options, Codec<K> keys, Codec<V> values) {
-        return open(name, memory, options, keys, values, 0);
+        return open(name, memory, options, keys, values, NewMap.DEFAULT);
     }
 
-    /// Opens the map; a new one gets room for `expectedSize` entries.
     public static <K, V> MapContext<K, V> open(String name, Memory memory, MapOptions options, Codec<K> keys, Codec<V> values,
-            long expectedSize) {
-        return open(name, memory, options, keys, values, expectedSize, OptionalInt.empty());
-    }
-
-    /// @param seed of a new map's hash, unless it is to be random
-    public static <K, V> MapContext<K, V> open(String name, Memory memory, MapOptions options, Codec<K> keys, Codec<V> values,
-            long expectedSize, OptionalInt seed) {
-        MapRoot root = MapRoot.open(memory, options, keys.name(), values.name(), expectedSize, seed);
+            NewMap fresh) {
+        MapRoot root = MapRoot.open(memory, options, keys.name(), values.name(), fresh);
+        ExpiryClock expiry = new ExpiryClock(memory.nodeClock());
+        if (root.traits().expires()) {
+            expiry.note();
+        }
         return new MapContext<>(name, memory, options, MapCodecs.of(keys, values), root, new Directory(root),
                 new SizeCounters(root, memory), new LocationCache(options.locationCacheEntries(), memory.random()),
-                Hashing.xxh3_64(root.seed()), new ExpiryClock(memory.nodeClock()), new NearEntries(options.nearCache(), memory.clock()),
+                Hashing.xxh3_64(root.seed()), expiry, new NearEntries(options.nearCache(), memory.clock()),
                 new FormatUpgrade(MapRoot.MAGIC, MapRoot.UPGRADED_MAGIC, MapRoot.limitOf(options)));
     }
 

@@ -29,6 +29,11 @@ public final class NearEntries {
     private final ConcurrentMap<Long, Entry> entries;
     private final AtomicLongArray begun;
     private final AtomicLongArray ended;
+    private volatile @Nullable Followed followed;
+
+    /// The time in which each change of the map has [invalidated][#invalidate] its key.
+    private record Followed(long fromNanos, long untilNanos) {
+    }
 
     /// An entry as it was read.
     ///
@@ -41,7 +46,7 @@ public final class NearEntries {
     }
 
     /// @param clock `Memory.clock()`
-    NearEntries(NearCache cache, LongSupplier clock) {
+    public NearEntries(NearCache cache, LongSupplier clock) {
         this.clock = clock;
         isOn = !(cache instanceof NearCache.None);
         isValidated = cache instanceof NearCache.Validated;
@@ -73,12 +78,43 @@ public final class NearEntries {
         if (!isOn) {
             return null;
         }
+        // It is read first, since it must not vouch for an entry that was invalidated after the lookup.
+        Followed known = followed;
         Entry entry = entries.get(hash);
-        if (entry == null || isValidated || clock.getAsLong() - entry.readNanos <= stalenessNanos) {
+        if (entry == null || isValidated || clock.getAsLong() - currentNanos(entry, known) <= stalenessNanos) {
             return entry;
         }
         entries.remove(hash, entry);
         return null;
+    }
+
+    /// The last time at which the entry is known to have been current.
+    private static long currentNanos(Entry entry, @Nullable Followed known) {
+        return known != null && entry.readNanos - known.fromNanos > 0 && known.untilNanos - entry.readNanos > 0
+                ? known.untilNanos : entry.readNanos;
+    }
+
+    /// 0 unless it answers without asking the node.
+    public long stalenessNanos() {
+        return stalenessNanos;
+    }
+
+    /// Notes that each later change will invalidate its key.
+    public void followFromNow() {
+        long nanos = now();
+        followed = new Followed(nanos, nanos);
+    }
+
+    /// Notes that all changes before `nanos` have done so.
+    public void confirm(long nanos) {
+        Followed known = followed;
+        followed = known == null ? null : new Followed(known.fromNanos, nanos);
+    }
+
+    /// Drops a key that has changed, and keeps the reads out that are under way.
+    public void invalidate(long hash) {
+        beginWrite(hash);
+        endWrite(hash);
     }
 
     /// To be taken before a reading of the key with `hash`.

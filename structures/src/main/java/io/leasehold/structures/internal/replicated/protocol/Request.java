@@ -77,6 +77,13 @@ public record Request(long cluster, int group, Body body) {
     public record Page(long export, long number) implements Body {
     }
 
+    /// Asks the leader for the events of a map behind a position: `Data`, an `EventPage`.
+    ///
+    /// @param trustsClocks as for a [Query]
+    /// @param waits whether only to wait for about a second until there is one: `Value`
+    public record Events(int slot, long sequence, boolean withValues, boolean trustsClocks, boolean waits) implements Body {
+    }
+
     /// Concerns the replicated locks.
     public record OnLocks(LockRequest request) implements Body {
     }
@@ -107,6 +114,7 @@ public record Request(long cluster, int group, Body body) {
             case 16 -> new Export(in.i64(), in.list(Decoder::i32));
             case 17 -> new Page(in.i64(), in.i64());
             case 18 -> new OnLocks(LockRequest.decode(in));
+            case 19 -> new Events(in.i32(), in.i64(), in.bool(), in.bool(), in.bool());
             default -> throw Decoder.unknown("request", code);
         };
     }
@@ -126,6 +134,8 @@ public record Request(long cluster, int group, Body body) {
             case Types _ -> out.u8(8);
             case Checkup _ -> out.u8(9);
             case Export export -> out.u8(16).i64(export.id).list(export.slots, Encoder::i32);
+            case Events events ->
+                out.u8(19).i32(events.slot).i64(events.sequence).bool(events.withValues).bool(events.trustsClocks).bool(events.waits);
             case Page page -> out.u8(17).i64(page.export).i64(page.number);
         }
         return out.toBytes();

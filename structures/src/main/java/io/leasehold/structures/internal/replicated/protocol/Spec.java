@@ -11,13 +11,15 @@ import java.util.stream.Stream;
 /// What a replicated structure is, apart from where it lies.
 ///
 /// @param codecs the names of a map's two codecs or of a queue's one, or the [#signature] of an object's type
-/// @param capacity the elements that may wait in a queue, or the bytes of a counter or of memory
+/// @param capacity the elements that may wait in a queue, the bytes of a counter or of memory, or 0 or [#WITH_EVENTS] for a map
 /// @param visibilityMicros how long a queue's claim lasts; 0 unless its delivery is acknowledged
 public record Spec(Kind kind, String name, List<String> codecs, long capacity, long visibilityMicros) {
     /// The name of a replica's heap has 255 bytes at most, and includes the structure's.
     public static final int NAME_BYTES_MAX = 200;
     /// The [#signature] of the type that nodes keep a sorted map in.
     public static final List<String> SORTED_MAP_TYPE = List.of("leasehold/sorted-map/1", "sorted-operation/1", "sorted-result/1");
+
+    public static final long WITH_EVENTS = 1;
 
     /// The kinds of structure, which share one namespace.
     public enum Kind {
@@ -67,6 +69,11 @@ public record Spec(Kind kind, String name, List<String> codecs, long capacity, l
     /// What a client and a node must agree on: the names of a type and of its two codecs.
     public static List<String> signature(ObjectType<?, ?, ?> type) {
         return List.of(type.name(), type.operations().name(), type.results().name());
+    }
+
+    /// Whether it is a map with events, whose snapshots a member of 0.2.0 cannot read.
+    public boolean hasEvents() {
+        return kind == Kind.MAP && capacity == WITH_EVENTS;
     }
 
     /// The signature of an object's type.

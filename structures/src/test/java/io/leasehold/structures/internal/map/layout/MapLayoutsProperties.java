@@ -100,7 +100,7 @@ class MapLayoutsProperties {
     @Property
     void rootKeepsItsPlaces(@ForAll @LongRange(min = 1, max = BLOCK_MAX >> 20) long block, @ForAll @IntRange(max = 20) int depth) {
         long address = block * Memory.GRANULE;
-        MapRoot root = new MapRoot(address, 0, new SubtableShape(2), depth, depth);
+        MapRoot root = new MapRoot(address, 0, new SubtableShape(2), depth, depth, MapTraits.PLAIN);
         assertThat(root.janitorAddress()).isEqualTo(address + 192);
         assertThat(root.janitorDueAddress()).isEqualTo(address + 200);
         assertThat(root.janitorAddress() + MapRoot.JANITOR_BYTES).isEqualTo(root.counterAddress(0)).isEqualTo(address + 256);

@@ -1,0 +1,58 @@
+package io.leasehold.structures;
+
+import io.leasehold.structures.internal.map.feed.Event;
+import io.leasehold.structures.internal.map.state.MapCodecs;
+import java.lang.foreign.MemorySegment;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+
+/// One change of an entry of a map or a cache. Each call decodes the key or value anew, and throws what the codec does. Immutable.
+///
+/// @param <K> the keys
+/// @param <V> the values
+public final class MapEvent<K, V> {
+    /// A key without an entry was written.
+    public static final String CREATED = "created";
+    /// An entry was written, perhaps with the same value.
+    public static final String UPDATED = "updated";
+    /// A client has removed an entry.
+    public static final String REMOVED = "removed";
+    /// The node has removed an entry, some time after it expired.
+    public static final String EXPIRED = "expired";
+    /// A cache has removed an entry to make room.
+    public static final String EVICTED = "evicted";
+
+    private final Event event;
+    private final MapCodecs<K, V> codecs;
+
+    MapEvent(Event event, MapCodecs<K, V> codecs) {
+        this.event = event;
+        this.codecs = codecs;
+    }
+
+    /// One of the constants of this class. Later releases may add more.
+    public String type() {
+        return event.type().name().toLowerCase(Locale.ROOT);
+    }
+
+    /// The key of the entry.
+    public K key() {
+        return codecs.keys().decode(MemorySegment.ofArray(event.key()));
+    }
+
+    /// The value after the change; `null` if the entry is gone.
+    public @Nullable V value() {
+        return event.type() == Event.Type.CREATED || event.type() == Event.Type.UPDATED
+                ? codecs.values().decode(MemorySegment.ofArray(event.value())) : null;
+    }
+
+    /// The value before the change; `null` if there was no entry.
+    public @Nullable V previous() {
+        return event.type() == Event.Type.CREATED ? null : codecs.values().decode(MemorySegment.ofArray(event.previous()));
+    }
+
+    @Override
+    public String toString() {
+        return type() + " " + key();
+    }
+}

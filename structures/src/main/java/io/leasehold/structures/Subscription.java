@@ -1,0 +1,48 @@
+package io.leasehold.structures;
+
+import io.leasehold.structures.internal.handle.Share;
+import io.leasehold.structures.internal.map.MapStore;
+import io.leasehold.structures.internal.map.feed.Event;
+import io.leasehold.structures.internal.map.feed.Follower;
+import io.leasehold.structures.internal.map.state.MapCodecs;
+import java.util.function.Consumer;
+
+/// A listener's hold on the events of a map or a cache. Thread-safe.
+public final class Subscription implements AutoCloseable {
+    private final Follower follower;
+
+    private Subscription(Follower follower) {
+        this.follower = follower;
+    }
+
+    static <K, V> Subscription start(String name, Share<MapStore<K, V>> store, Consumer<? super MapEvent<K, V>> listener,
+            Runnable onMissed) {
+        MapCodecs<K, V> codecs = store.get().codecs();
+        Follower follower = new Follower(name, store::get, store.get().pacing(), event -> {
+            if (event.type() != Event.Type.RETIMED) {
+                listener.accept(new MapEvent<>(event, codecs));
+            }
+        }, onMissed);
+        follower.start();
+        return new Subscription(follower);
+    }
+
+    /// Returns when the listener has had the events of all changes that completed before this call, or was told that it has missed some.
+    /// It may run the listener on the calling thread. Within the listener it returns at once.
+    ///
+    /// @throws io.leasehold.lease.LeaseException if a node is unreachable, or with the failure that has ended the subscription
+    public void catchUp() {
+        follower.catchUp();
+    }
+
+    /// Whether events may still come. They do not once it is closed, its map is gone, or the principal may no longer read that.
+    public boolean isActive() {
+        return follower.isActive();
+    }
+
+    /// Ends the subscription. It does not wait for an event that is being delivered.
+    @Override
+    public void close() {
+        follower.close();
+    }
+}

@@ -1,0 +1,49 @@
+package io.leasehold.structures.internal.map;
+
+import io.leasehold.lease.RemoteHeap;
+import io.leasehold.structures.AccessPath;
+import io.leasehold.structures.MapOptions;
+import io.leasehold.structures.internal.handle.Share;
+import io.leasehold.structures.internal.map.layout.MapRoot;
+import io.leasehold.structures.internal.map.layout.MapTraits;
+import io.leasehold.structures.internal.map.state.MapCodecs;
+import io.leasehold.structures.internal.type.Description;
+import io.leasehold.structures.internal.type.HandleSettings;
+import io.leasehold.structures.internal.type.HeapType;
+import io.leasehold.structures.internal.type.Opener;
+import java.lang.foreign.MemorySegment;
+import java.util.List;
+
+/// The cache among the kinds of structure. It is stored as a map whose [MapTraits] have a bound, so [MapType] brings its engine.
+public record CacheType(String name, Root root) implements HeapType {
+    public static final CacheType TYPE = new CacheType("cache", MapType.TYPE.root());
+
+    /// Opens a cache, whose store is an [UnreplicatedMap]. If it exists and the call `isStrict`, it must have `traits`.
+    public <K, V> Share<MapStore<K, V>> open(Opener opener, String cache, MapCodecs<K, V> codecs, MapOptions options, AccessPath path,
+            MapTraits traits, boolean isStrict, HandleSettings settings) {
+        Description wanted = Description.of(this, cache, codecs.keys().name(), codecs.values().name());
+        return opener.open(wanted, settings.with(MapRoot.limitOf(options)), List.of(codecs, options, path, traits, isStrict), (_, _) -> {
+            throw new AssertionError("no replicated structure is a cache");
+        }, new MapOpening<>(codecs, options, path, 0, new WantedTraits(traits, isStrict)));
+    }
+
+    @Override
+    public boolean claims(MemorySegment header, long rootBytes) {
+        return MapTraits.read(header).isCache();
+    }
+
+    @Override
+    public Description describe(String cache, MemorySegment header) {
+        return Description.of(this, cache, MapRoot.codecNames(header).toArray(String[]::new)).withOptions(MapTraits.read(header).options());
+    }
+
+    @Override
+    public long newRootBytes() {
+        return MapType.TYPE.newRootBytes();
+    }
+
+    @Override
+    public int partitions(RemoteHeap heap) {
+        return MapType.TYPE.partitions(heap);
+    }
+}

@@ -1,0 +1,24 @@
+package io.leasehold.structures.internal.map;
+
+import io.leasehold.structures.internal.map.feed.EventPage;
+import io.leasehold.structures.internal.map.feed.Position;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/// A map whose partitions, one or more, are each a [DirectMap]. Thread-safe.
+public interface UnreplicatedMap<K, V> extends MapStore<K, V> {
+    <T extends @Nullable Object> T onPartition(int index, Function<DirectMap<K, V>, T> use);
+
+    /// As [#onPartition], for that of an encoded key.
+    <T extends @Nullable Object> T onKey(byte[] key, Function<DirectMap<K, V>, T> use);
+
+    @Override
+    default EventPage events(int partition, Position after) {
+        return onPartition(partition, map -> map.events(after));
+    }
+
+    @Override
+    default void awaitEvents(int partition, Position after) {
+        boolean _ = onPartition(partition, map -> map.awaitEvents(after));
+    }
+}

@@ -1,0 +1,77 @@
+package io.leasehold.structures.internal.map.feed;
+
+import com.google.common.collect.Iterators;
+import com.google.common.collect.Lists;
+import io.leasehold.structures.internal.handle.JavaHeapShare;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.Iterator;
+import java.util.List;
+
+/// The latest events of one partition, on the node's Java heap. It knows no reader, so none can stall a writer or make it grow.
+/// Thread-safe.
+public final class EventLog {
+    private static final int BYTES_MAX = 4 << 20;
+    /// A page takes no further event after so many bytes.
+    private static final int PAGE_BYTES = 256 << 10;
+
+    private final long id;
+    private final JavaHeapShare share = new JavaHeapShare();
+    private final Deque<Event> events = new ArrayDeque<>();
+    private long last;
+    /// So many events follow the last that readers can see.
+    private long unpublished;
+
+    public EventLog(long id) {
+        this.id = id;
+    }
+
+    /// The number of the last event.
+    public synchronized long last() {
+        return last;
+    }
+
+    /// Adds an event, which readers get after the next [#publish()].
+    public synchronized void add(Event event) {
+        unpublished++;
+        events.addLast(event);
+        share.add(event.heapBytes());
+        while (!events.isEmpty() && (share.bytes() > BYTES_MAX || share.isExceeded())) {
+            share.add(-events.removeFirst().heapBytes());
+        }
+    }
+
+    /// Comes when the changes are in the map, since a reader that has had an event must find its change there.
+    public synchronized void publish() {
+        last += unpublished;
+        unpublished = 0;
+    }
+
+    /// Drops all events, and counts so many further ones that it does not have.
+    public synchronized void skip(long count) {
+        last += count;
+        events.clear();
+        share.add(-share.bytes());
+    }
+
+    public synchronized EventPage read(Position after, boolean withValues) {
+        if (after.log() != id || after.sequence() > last || after.sequence() < last - Math.max(0, events.size() - unpublished)) {
+            return new EventPage(new Position(id, last), 0, true, List.of());
+        }
+        // Most readers are near the end.
+        Iterator<Event> latest = events.descendingIterator();
+        Iterators.advance(latest, (int) unpublished);
+        List<Event> unread = Lists.newArrayList(Iterators.limit(latest, (int) (last - after.sequence())));
+        List<Event> page = new ArrayList<>();
+        for (long bytes = 0; bytes < PAGE_BYTES && !unread.isEmpty(); bytes += page.getLast().heapBytes()) {
+            page.add(withValues ? unread.removeLast() : unread.removeLast().withoutValues());
+        }
+        return new EventPage(new Position(id, after.sequence() + page.size()), unread.size(), false, page);
+    }
+
+    public synchronized void close() {
+        events.clear();
+        share.close();
+    }
+}

@@ -1,0 +1,73 @@
+package io.leasehold.structures.internal.map.managed;
+
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.SequencedMap;
+import java.util.SequencedSet;
+import java.util.function.LongSupplier;
+
+/// The keys of a cache that clients are loading, by their hashes. A write ends the claim on its key, so that a slow loader cannot store
+/// what has been invalidated since. Not thread-safe.
+final class LoadClaims {
+    /// Further loaders wait for a place.
+    private static final int CLAIMS_MAX = 4096;
+
+    private final LongSupplier clock;
+    /// The one that lapses first is at the front.
+    private final SequencedMap<Long, Claim> claims = new LinkedHashMap<>();
+    /// The tokens of the latest loads that have found nothing, for those who have waited for them.
+    private final SequencedSet<Long> fruitless = new LinkedHashSet<>();
+    private long lastToken;
+
+    private record Claim(long token, long untilNanos) {
+    }
+
+    LoadClaims(LongSupplier clock) {
+        this.clock = clock;
+        // A token of the partition's previous node must not fit here.
+        lastToken = clock.getAsLong() & (Long.MAX_VALUE >> 1);
+    }
+
+    /// Makes a new claim, unless the caller has to wait.
+    boolean tryClaim(long hash) {
+        long nowNanos = clock.getAsLong();
+        while (!claims.isEmpty() && nowNanos - claims.firstEntry().getValue().untilNanos >= 0) {
+            claims.pollFirstEntry();
+        }
+        if (claims.containsKey(hash) || claims.size() == CLAIMS_MAX) {
+            return false;
+        }
+        renew(hash, ++lastToken);
+        return true;
+    }
+
+    /// The token of the claim on a key; 0 if there is none.
+    long token(long hash) {
+        Claim claim = claims.get(hash);
+        return claim == null ? 0 : claim.token;
+    }
+
+    void renew(long hash, long token) {
+        claims.putLast(hash, new Claim(token, clock.getAsLong() + ManagedCalls.CLAIM_NANOS));
+    }
+
+    void end(long hash) {
+        if (!claims.isEmpty()) {
+            claims.remove(hash);
+        }
+    }
+
+    void endAll() {
+        claims.clear();
+    }
+
+    void noteFruitless(long token) {
+        if (fruitless.add(token) && fruitless.size() > CLAIMS_MAX) {
+            fruitless.removeFirst();
+        }
+    }
+
+    boolean wasFruitless(long token) {
+        return fruitless.contains(token);
+    }
+}

@@ -1,0 +1,308 @@
+package io.leasehold.structures.internal.map.managed;
+
+import io.leasehold.lease.HeapKind;
+import io.leasehold.lease.internal.resident.Declined;
+import io.leasehold.lease.internal.resident.ResidentMemory;
+import io.leasehold.structures.internal.map.feed.Event;
+import io.leasehold.structures.internal.map.layout.BlockBuffer;
+import io.leasehold.structures.internal.map.layout.MapTraits;
+import io.leasehold.structures.internal.map.resident.ResidentMap;
+import java.util.function.LongPredicate;
+import org.jspecify.annotations.Nullable;
+
+/// Makes the changes of a managed map, with their events and evictions. Not thread-safe.
+///
+/// Its caller sets the key and the value in the [ResidentMap] that both share. A write then takes the steps [#prepare], [#find],
+/// [#tryStore] or [#tryRemove], and [#finishWrite], which moves on to other keys.
+public final class ManagedMap {
+    /// As a time to live, it leaves the entry's expiry as it is.
+    public static final long KEEP_LIFE = -1;
+
+    static final int ATTEMPTS_MAX = 48;
+    /// A block holds its expiry and never changes, so a read has to copy it. This slack spares all but 16 reads of each idle period that.
+    private static final int SLACK_PART = 16;
+    /// Memory that readers' leases hold comes back about so much later. Meanwhile a cache evicts no more than this part for it.
+    private static final long RECLAIM_NANOS = 2_000_000_000;
+    private static final int RECLAIM_PART = 16;
+    /// Single holes would each cost a request to the control thread.
+    private static final int RECLAIM_BYTES_MIN = 16 << 10;
+    private static final long OBSTACLE_NANOS = 1_000_000_000;
+
+    final Publisher events;
+    final LoadClaims claims;
+    private final ResidentMemory memory;
+    private final ResidentMap map;
+    private final MapTraits traits;
+    /// `null` unless it is a cache.
+    private final @Nullable Eviction eviction;
+    private boolean hasMemory;
+    /// What it has evicted for memory that has not come back, since when.
+    private long reclaimedBytes;
+    private long reclaimNanos;
+    private @Nullable Obstacle obstacle;
+    private long obstacleNanos;
+    long hits;
+    long misses;
+    long loads;
+    private long evictions;
+    private long expirations;
+
+    public ManagedMap(ResidentMemory memory, ResidentMap map) {
+        this.memory = memory;
+        this.map = map;
+        traits = map.root().traits();
+        eviction = traits.isCache() ? new Eviction(traits) : null;
+        events = new Publisher(memory, map.root());
+        claims = new LoadClaims(memory::nanos);
+    }
+
+    /// Removes the victims that an earlier write had to leave. It comes before a write sets its key, and declines it if they stay.
+    public void evictVictims() {
+        while (eviction != null && !eviction.victims().isEmpty()) {
+            boolean _ = remove(eviction.victims().getFirst(), Event.Type.EVICTED);
+            eviction.victims().removeFirst();
+        }
+    }
+
+    private boolean remove(long hash, Event.Type cause) {
+        map.anyKey(hash);
+        for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+            BlockBuffer stored = find(false);
+            boolean isExpired = stored != null && isPast(stored.expiry());
+            if (stored == null || (cause == Event.Type.EXPIRED && !isExpired)) {
+                return false;
+            }
+            if (tryChange(false)) {
+                noteGone(stored, isExpired ? Event.Type.EXPIRED : cause);
+                return true;
+            }
+        }
+        throw new Declined("a client keeps moving the entry");
+    }
+
+    boolean isPast(long expiry) {
+        return expiry != 0 && memory.nanos() - expiry >= 0;
+    }
+
+    /// Gets the memory for the value. A cache evicts for it, so the caller has to set its key again if this returns false.
+    public boolean prepare() {
+        hasMemory = memory.tryReserve(HeapKind.DATA, map.made().blockBytes());
+        if (hasMemory) {
+            return true;
+        }
+        if (eviction == null) {
+            throw declined(Obstacle.NO_MEMORY, new Declined("the node has no memory at hand"));
+        }
+        if (reclaimedBytes == 0 || memory.nanos() - reclaimNanos > RECLAIM_NANOS) {
+            reclaimedBytes = 0;
+            reclaimNanos = memory.nanos();
+        }
+        while (!hasMemory && eviction.size() > 0 && reclaimedBytes <= eviction.bytes() / RECLAIM_PART) {
+            long beforeBytes = eviction.bytes();
+            while (eviction.size() > 0 && beforeBytes - eviction.bytes() < Math.max(RECLAIM_BYTES_MIN, map.made().blockBytes())) {
+                eviction.chooseColdest();
+            }
+            evictVictims();
+            hasMemory = memory.tryReserve(HeapKind.DATA, map.made().blockBytes());
+            reclaimedBytes += hasMemory ? 0 : beforeBytes - eviction.bytes();
+        }
+        return false;
+    }
+
+    /// As [ResidentMap#find], with the value also if an event may need it.
+    public @Nullable BlockBuffer find(boolean withValue) {
+        return map.find(withValue || events.isOn());
+    }
+
+    /// Stores the value. A cache that has no room for it evicts it at once.
+    ///
+    /// @param stored what [#find] has returned
+    /// @param isLive whether that is an entry which has not expired
+    /// @param lifeNanos 0 for the cache's own
+    /// @return false if the caller has to begin again
+    public boolean tryStore(@Nullable BlockBuffer stored, boolean isLive, long lifeNanos) {
+        boolean fits = hasMemory;
+        if (eviction != null && stored == null) {
+            int splitBytes = 2 * map.root().shape().bytes();
+            boolean lacksSlot = map.fullSubtable() != 0 && !memory.has(HeapKind.INDEX, splitBytes);
+            if (lacksSlot && memory.tryReserve(HeapKind.INDEX, splitBytes)) {
+                return false;
+            }
+            // A cache cannot tell two keys of one hash apart, so it keeps the first.
+            fits &= !lacksSlot && eviction.peek(map.hash()) == null;
+        }
+        long deadline = deadlineOf(lifeNanos);
+        long expiry = expiryOf(deadline);
+        if (expiry != 0) {
+            map.setExpiry(expiry);
+        }
+        if (!tryChange(fits)) {
+            return false;
+        }
+        if (stored != null && !isLive) {
+            announceGone(stored, Event.Type.EXPIRED);
+        }
+        events.publish(isLive ? Event.Type.UPDATED : Event.Type.CREATED, isLive ? stored : null, map.made());
+        if (fits) {
+            track(deadline, expiry);
+        } else if (stored != null) {
+            noteGone(map.made(), Event.Type.EVICTED);
+        } else {
+            announceGone(map.made(), Event.Type.EVICTED);
+        }
+        return true;
+    }
+
+    private long deadlineOf(long lifeNanos) {
+        if (lifeNanos == KEEP_LIFE) {
+            Eviction.Tracked entry = eviction == null ? null : eviction.peek(map.hash());
+            return entry == null ? 0 : entry.deadline;
+        }
+        long nanos = lifeNanos == 0 ? traits.afterWriteNanos() : lifeNanos;
+        return nanos <= 0 ? 0 : (memory.nanos() + nanos) | 1;
+    }
+
+    /// The expiry of an entry that is used now.
+    private long expiryOf(long deadline) {
+        if (traits.afterAccessNanos() == 0) {
+            return deadline;
+        }
+        long idle = (memory.nanos() + traits.afterAccessNanos() + traits.afterAccessNanos() / SLACK_PART) | 1;
+        return deadline != 0 && deadline - idle < 0 ? deadline : idle;
+    }
+
+    private void track(long deadline, long expiry) {
+        if (eviction != null) {
+            eviction.put(map.hash(), new Eviction.Tracked(map.made().blockBytes(), deadline, expiry));
+        }
+    }
+
+    /// As [#tryStore], for a removal.
+    public boolean tryRemove(BlockBuffer stored) {
+        boolean isRemoved = tryChange(false);
+        if (isRemoved) {
+            noteGone(stored, Event.Type.REMOVED);
+        }
+        return isRemoved;
+    }
+
+    private boolean tryChange(boolean stores) {
+        try {
+            return stores ? map.tryStore() : map.tryRemove();
+        } catch (Declined e) {
+            throw declined(new Obstacle(false, map.hash(), map.fullSubtable()), e);
+        }
+    }
+
+    private Declined declined(Obstacle cause, Declined declined) {
+        obstacle = cause;
+        obstacleNanos = memory.nanos();
+        return declined;
+    }
+
+    @Nullable Obstacle obstacle() {
+        return memory.nanos() - obstacleNanos < OBSTACLE_NANOS ? obstacle : null;
+    }
+
+    private void announceGone(BlockBuffer block, Event.Type cause) {
+        evictions += cause == Event.Type.EVICTED ? 1 : 0;
+        expirations += cause == Event.Type.EXPIRED ? 1 : 0;
+        events.publish(cause, block, null);
+    }
+
+    private void noteGone(BlockBuffer block, Event.Type cause) {
+        announceGone(block, cause);
+        if (eviction != null) {
+            eviction.remove(block.hash());
+        }
+    }
+
+    /// Ends a write, also one that has changed nothing. It does not throw, since the write has taken effect.
+    public void finishWrite() {
+        claims.end(map.hash());
+        try {
+            evictVictims();
+        } catch (Declined _) {
+            // The next write is declined until its client has removed the obstacle.
+        }
+    }
+
+    /// Counts a read of the key. It does not throw.
+    public void noteRead(boolean isHit) {
+        if (isHit) {
+            hits++;
+            use(map.hash());
+        } else {
+            misses++;
+        }
+    }
+
+    void use(long hash) {
+        Eviction.Tracked entry = eviction == null ? null : eviction.use(hash);
+        if (entry != null && entry.expiry != entry.deadline && entry.expiry - memory.nanos() < traits.afterAccessNanos()) {
+            long expiry = expiryOf(entry.deadline);
+            try {
+                // A report may have thousands of blocks copied.
+                memory.pause();
+                map.anyKey(hash);
+                entry.expiry = copy(expiry) ? expiry : entry.expiry;
+            } catch (Declined _) {
+                // The next read tries again.
+            }
+        }
+    }
+
+    /// Gives the key's entry another time to live, and returns whether there is one.
+    boolean retime(long lifeNanos) {
+        long deadline = deadlineOf(lifeNanos);
+        long expiry = expiryOf(deadline);
+        if (!copy(expiry)) {
+            return false;
+        }
+        events.publish(Event.Type.RETIMED, null, map.made());
+        track(deadline, expiry);
+        return true;
+    }
+
+    /// Replaces the key's block by one with another expiry, and returns false if the entry is gone.
+    private boolean copy(long expiry) {
+        long hash = map.hash();
+        for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+            BlockBuffer stored = find(true);
+            if (stored == null || isPast(stored.expiry())) {
+                return false;
+            }
+            map.copyFound(expiry);
+            if (!map.hasMemory()) {
+                if (!prepare() && !hasMemory) {
+                    boolean _ = remove(hash, Event.Type.EVICTED);
+                }
+                map.anyKey(hash);
+            } else if (tryChange(true)) {
+                return true;
+            }
+        }
+        throw new Declined("a client keeps moving the entry");
+    }
+
+    /// Removes the entries of one subtable that have expired.
+    public ResidentMap.Expired expire(long suffix, LongPredicate isPast) {
+        try {
+            return map.expire(suffix, isPast, hash -> remove(hash, Event.Type.EXPIRED));
+        } catch (Declined e) {
+            throw declined(new Obstacle(false, suffix, 0), e);
+        }
+    }
+
+    Counts counts() {
+        return new Counts(eviction == null ? 0 : eviction.size(), eviction == null ? 0 : eviction.bytes(), hits, misses, loads, evictions,
+                expirations);
+    }
+
+    void close() {
+        events.close();
+        if (eviction != null) {
+            eviction.close();
+        }
+    }
+}

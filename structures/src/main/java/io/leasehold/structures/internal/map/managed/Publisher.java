@@ -1,0 +1,64 @@
+package io.leasehold.structures.internal.map.managed;
+
+import io.leasehold.lease.internal.resident.ResidentMemory;
+import io.leasehold.structures.internal.map.feed.Event;
+import io.leasehold.structures.internal.map.feed.EventLog;
+import io.leasehold.structures.internal.map.feed.EventPage;
+import io.leasehold.structures.internal.map.feed.Position;
+import io.leasehold.structures.internal.map.layout.BlockBuffer;
+import io.leasehold.structures.internal.map.layout.MapRoot;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/// Logs the events of an unreplicated map while it has readers, and wakes them. Not thread-safe.
+final class Publisher {
+    /// A reader that stays away for longer has missed events.
+    private static final long IDLE_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+    private final ResidentMemory memory;
+    private final long watched;
+    private final EventLog log;
+    private boolean isOn;
+    private long readNanos;
+
+    Publisher(ResidentMemory memory, MapRoot root) {
+        this.memory = memory;
+        watched = root.eventsAddress();
+        log = new EventLog(memory.nanos() ^ Long.reverse(root.address()));
+    }
+
+    /// Whether events need the values of their blocks.
+    boolean isOn() {
+        return isOn;
+    }
+
+    void publish(Event.Type type, @Nullable BlockBuffer previous, @Nullable BlockBuffer next) {
+        if (!isOn) {
+            return;
+        }
+        if (memory.nanos() - readNanos > IDLE_NANOS) {
+            isOn = false;
+            log.skip(1);
+        } else {
+            byte[] key = Objects.requireNonNull(next != null ? next : previous).copyOfKey();
+            log.add(new Event(type, key, valueOf(previous), valueOf(type == Event.Type.RETIMED ? null : next)));
+            log.publish();
+        }
+        memory.setWord(watched, log.last());
+    }
+
+    private static byte[] valueOf(@Nullable BlockBuffer block) {
+        return block == null ? Event.NONE : block.copyOfValue();
+    }
+
+    EventPage read(Position after, boolean withValues) {
+        isOn = true;
+        readNanos = memory.nanos();
+        return log.read(after, withValues);
+    }
+
+    void close() {
+        log.close();
+    }
+}
