@@ -32,7 +32,7 @@ final class Claims<E> {
     }
 
     Delivery<E> delivery(Taken<E> element) {
-        return new Delivery<>(element.get(), taker.claimOn(element));
+        return new Delivery<>(element, taker.claimOn(element));
     }
 
     void acknowledge(List<Taken<E>> some) {

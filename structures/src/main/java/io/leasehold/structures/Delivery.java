@@ -1,6 +1,7 @@
 package io.leasehold.structures;
 
 import io.leasehold.structures.internal.queue.QueueStore;
+import io.leasehold.structures.internal.queue.Taken;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 
@@ -13,19 +14,19 @@ import java.util.function.BooleanSupplier;
 ///
 /// @param <E> the elements
 public final class Delivery<E> {
-    private final E value;
+    private final Taken<E> element;
     private final QueueStore.Claim claim;
     private final ReentrantLock lock = new ReentrantLock();
     private boolean isOver;
 
-    Delivery(E value, QueueStore.Claim claim) {
-        this.value = value;
+    Delivery(Taken<E> element, QueueStore.Claim claim) {
+        this.element = element;
         this.claim = claim;
     }
 
-    /// The element.
+    /// The element. After [RemoteQueue#receiveLenient], this throws what the codec threw if it could not decode the element.
     public E value() {
-        return value;
+        return element.get();
     }
 
     /// Takes the element out of the queue for good.
@@ -73,6 +74,6 @@ public final class Delivery<E> {
 
     @Override
     public String toString() {
-        return "Delivery[" + value + "]";
+        return "Delivery[" + (element.value() != null ? element.value() : "undecodable") + "]";
     }
 }

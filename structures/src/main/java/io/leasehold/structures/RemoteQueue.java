@@ -263,6 +263,12 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
         return consumers.await(Durations.nanos(timeout), () -> receive(!timeout.isPositive()));
     }
 
+    /// As [#receive(Duration)], but it also delivers an element that the codec cannot decode, so that the consumer can acknowledge it.
+    /// [Delivery#value] then throws. The other ways to take such an element throw at once, and it returns after each visibility timeout.
+    public @Nullable Delivery<E> receiveLenient(Duration timeout) throws InterruptedException {
+        return consumers.await(Durations.nanos(timeout), () -> claim(!timeout.isPositive()));
+    }
+
     boolean isAcknowledged() {
         return shape.isAcknowledged();
     }
@@ -276,6 +282,15 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
     }
 
     @Nullable Delivery<E> receive(boolean waits) {
+        Delivery<E> delivery = claim(waits);
+        if (delivery != null) {
+            // Released programs expect the codec's exception here, and `poll` must not acknowledge what it cannot return.
+            E _ = delivery.value();
+        }
+        return delivery;
+    }
+
+    private @Nullable Delivery<E> claim(boolean waits) {
         requireOpen();
         if (!shape.isAcknowledged()) {
             throw new IllegalStateException(
