@@ -22,5 +22,6 @@ module io.leasehold.structures {
     exports io.leasehold.structures.internal.value to io.leasehold.replication;
 
     provides io.leasehold.lease.internal.resident.ResidentProvider with io.leasehold.structures.internal.provider.StructureProvider;
-    provides io.leasehold.structures.ObjectType with io.leasehold.structures.internal.sorted.SortedMapType;
+    provides io.leasehold.structures.ObjectType with io.leasehold.structures.internal.sorted.SortedMapType,
+            io.leasehold.structures.internal.work.WorkObjectType;
 }

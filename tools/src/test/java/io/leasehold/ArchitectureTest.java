@@ -64,7 +64,7 @@ final class ArchitectureTest {
             "structures", List.of("retry", "memory", "value", "async", "events", "memory.leased", "handle", "replicated.protocol",
                     "replicated", "type", "map.layout", "map.state", "map.resize", "map.resident", "map.feed", "map.managed",
                     "map.partition", "map", "queue.layout",
-                    "queue", "bytes", "counter", "lock", "sorted", "arena", "inventory", "backup", "provider"));
+                    "queue", "bytes", "counter", "lock", "sorted", "work", "arena", "inventory", "backup", "provider"));
 
     private static final JavaClasses CLASSES =
             new ClassFileImporter().withImportOption(new ImportOption.DoNotIncludeTests())

@@ -58,6 +58,9 @@ record ContractRow(String type, Backing backing, String setting, Opening opening
             var builder = client.queue(name, codec).timeout(TimeLimit.DEFAULT.length());
             var queue = (replicates ? builder.replicas(1) : builder).open();
             return new Opened(queue, () -> queue.offer(newValue()), null, () -> queue.async().poll());
+        }), new ContractRow("work-queue", backing, "WorkQueueBuilder.timeout", (client, name, codec) -> {
+            var queue = (replicates ? client.workQueue(name, codec).replicas(1) : client.workQueue(name, codec)).open();
+            return new Opened(queue, () -> queue.add(newValue()));
         }), new ContractRow("counter", backing, "CounterBuilder.timeout", (client, name, _) -> {
             var counter = (replicates ? client.counter(name).replicas(1) : client.counter(name)).open();
             return new Opened(counter, counter::incrementAndGet, rival -> counter.getAndUpdate(_ -> {

@@ -133,7 +133,7 @@ final class StructureContractTest {
     }
 
     static Stream<ContractRow> rowsWithCodecs() {
-        return rows().filter(row -> row.is("map", "cache", "queue", "sorted-map"));
+        return rows().filter(row -> row.is("map", "cache", "queue", "work-queue", "sorted-map"));
     }
 
     static Stream<ContractRow> rowsWithUpdates() {
@@ -170,7 +170,7 @@ final class StructureContractTest {
             }
             StructureInfo info = client.describe(name).orElseThrow();
             assertThat(info.type()).isEqualTo(row.type());
-            assertThat(info.kind()).hasToString(Map.of("flag", "other", "cache", "other", "arena", "memory")
+            assertThat(info.kind()).hasToString(Map.of("flag", "other", "cache", "other", "work-queue", "other", "arena", "memory")
                     .getOrDefault(row.type(), row.type()));
             assertThat(info.replicas()).isEqualTo(row.backing() == Backing.REPLICATED ? 1 : 0);
             assertThat(info.parts().isEmpty()).isNotEqualTo(row.is("arena"));
@@ -320,7 +320,7 @@ final class StructureContractTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"map", "cache", "queue", "counter", "flag"})
+    @ValueSource(strings = {"map", "cache", "queue", "work-queue", "counter", "flag"})
     void aFurtherHandleTakesNoLeasesOfItsOwn(String type) {
         ContractRow row = ContractRow.on(Backing.NODE).filter(one -> one.is(type)).findAny().orElseThrow();
         try (Session session = Session.connect(NODES.getFirst().address(), TCP);

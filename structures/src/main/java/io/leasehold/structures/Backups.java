@@ -3,9 +3,19 @@ package io.leasehold.structures;
 import io.leasehold.lease.Session;
 import io.leasehold.rdma.internal.shared.InternalApi;
 import io.leasehold.structures.internal.backup.BackupClient;
+import io.leasehold.structures.internal.inventory.Inventory;
+import io.leasehold.structures.internal.inventory.StructureTypes;
+import io.leasehold.structures.internal.replicated.protocol.Structure;
 import io.leasehold.structures.internal.retry.TimeLimit;
+import io.leasehold.structures.internal.type.Description;
+import io.leasehold.structures.internal.work.Element;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /// What `leasehold dump` and `leasehold restore` need of a client beyond its API.
 @InternalApi
@@ -34,5 +44,25 @@ public final class Backups {
     /// The session of the client's cluster, even if it has named only one member; that of its node if it has no cluster.
     public static Session widestSession(Leasehold client) {
         return client.opener.cluster().orElse(client.opener).session();
+    }
+
+    /// What a name in a catalogue stands for.
+    public static StructureInfo describe(Structure structure) {
+        Description found = StructureTypes.ALL.stream().flatMap(one -> one.recognise(structure.spec()).stream()).findFirst().orElseThrow();
+        return new StructureInfo(new Inventory.Found(found, structure.replicas(), structure.places().size(), 0, false));
+    }
+
+    /// The jobs of a work queue as a dump holds them.
+    public static Stream<byte[]> piecesOf(RemoteWorkQueue<byte[]> queue, InstantSource clock) {
+        return queue.scan().map(job -> job.element.toPiece(micros(clock)));
+    }
+
+    public static void addPieces(RemoteWorkQueue<byte[]> queue, List<byte[]> pieces, InstantSource clock) {
+        long wallMicros = micros(clock);
+        queue.addElements(pieces.stream().map(piece -> Element.ofPiece(piece, wallMicros)).toList());
+    }
+
+    private static long micros(InstantSource clock) {
+        return ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant());
     }
 }

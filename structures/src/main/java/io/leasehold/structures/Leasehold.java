@@ -26,6 +26,7 @@ import io.leasehold.structures.internal.retry.TimeLimit;
 import io.leasehold.structures.internal.sorted.SortedMapType;
 import io.leasehold.structures.internal.type.Description;
 import io.leasehold.structures.internal.type.Opener;
+import io.leasehold.structures.internal.work.WorkQueueType;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -124,6 +125,11 @@ public final class Leasehold implements AutoCloseable {
     /// Begins to open the queue `name`.
     public <E> QueueBuilder<E> queue(String name, Codec<E> codec) {
         return new QueueBuilder<>(this, name, codec);
+    }
+
+    /// Begins to open the [RemoteWorkQueue] `name`.
+    public <E> WorkQueueBuilder<E> workQueue(String name, Codec<E> codec) {
+        return new WorkQueueBuilder<>(this, name, codec);
     }
 
     /// Begins to open the [RemoteAtomicLong] `name`.
@@ -230,6 +236,13 @@ public final class Leasehold implements AutoCloseable {
     /// See [RemoteQueue#destroy].
     public void destroyQueue(String name) {
         opener.destroy(QueueType.TYPE, name);
+    }
+
+    /// Destroys the [RemoteWorkQueue] `name` with its jobs and dead letters.
+    ///
+    /// @throws NoSuchNameException if there is none
+    public void destroyWorkQueue(String name) {
+        opener.destroy(WorkQueueType.TYPE, name);
     }
 
     /// See [RemoteAtomicLong#destroy].

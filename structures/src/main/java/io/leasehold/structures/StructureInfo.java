@@ -56,7 +56,8 @@ public final class StructureInfo {
                 .orElse(description.type().equals(ArenaType.TYPE) ? Kind.MEMORY : Kind.OTHER);
     }
 
-    /// What it is: `map`, `queue`, `counter`, `memory`, `lock`, `arena`, `object`, `sorted-map` or `other`. Later releases add more.
+    /// What it is: `map`, `queue`, `work-queue`, `counter`, `memory`, `lock`, `arena`, `object`, `sorted-map` or `other`.
+    /// Later releases add more.
     public String type() {
         return description.type().name();
     }

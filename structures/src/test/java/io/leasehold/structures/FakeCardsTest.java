@@ -35,7 +35,7 @@ final class FakeCardsTest {
 
     @ParameterizedTest
     @CsvSource({"MLX5, WINDOW", "BNXT_RE, REGION", "IRDMA, REGION"})
-    void leasesAndStructuresWork(String model, LeaseBacking backing) {
+    void leasesAndStructuresWork(String model, LeaseBacking backing) throws InterruptedException {
         try (RdmaDevice device = card(model); MemoryNode node = MemoryNode.start(device, NODE);
                 Session session = Session.connect(device, node.address(), SessionOptions.defaults())) {
             assertThat(session.backing()).isEqualTo(backing);
@@ -47,6 +47,10 @@ final class FakeCardsTest {
                 assertThat(map.get(1L)).isEqualTo("x".repeat(10_000));
             }
             assertQueueKeepsItsElements(session);
+            try (RemoteWorkQueue<Long> work = Leasehold.on(session).workQueue("work", Codec.LONG).open()) {
+                work.add(7L, Duration.ofMillis(5));
+                assertThat(work.receive(Duration.ofSeconds(30)).value()).isEqualTo(7);
+            }
         }
     }
 

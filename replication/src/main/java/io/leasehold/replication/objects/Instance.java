@@ -6,6 +6,7 @@ import com.google.common.base.Throwables;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.ObjectType;
+import io.leasehold.structures.internal.replicated.TimedState;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
 import io.leasehold.structures.internal.replicated.protocol.Edit;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
@@ -19,6 +20,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
@@ -51,6 +53,11 @@ public final class Instance<S, O, R> {
     private final AtomicLong finished = new AtomicLong();
     private volatile long sizeBytes;
     private volatile boolean isAbandoned;
+    private volatile Outlook outlook = new Outlook(Long.MAX_VALUE, true, true);
+
+    /// What a [TimedState] said after the last entry, for threads that do not hold the lock.
+    private record Outlook(long dueMicros, boolean isFirstReady, boolean isSecondReady) {
+    }
 
     /// An operation, and its place among those of the entry.
     private record Step<O>(int index, O operation) {
@@ -67,11 +74,12 @@ public final class Instance<S, O, R> {
 
     /// A new object of a type that the host has.
     public static Instance<?, ?, ?> create(ObjectHost host, Spec spec) throws ExecutionException {
-        return host.workers().<Instance<?, ?, ?>>supervise(() -> create(host.typeOf(spec), host.workers()), () -> 0);
+        return host.workers().<Instance<?, ?, ?>>supervise(() -> create(host.typeOf(spec), spec, host.workers()), () -> 0);
     }
 
-    private static <S, O, R> Instance<S, O, R> create(ObjectType<S, O, R> type, Workers workers) {
-        return new Instance<>(type, type.create(), workers);
+    @SuppressWarnings("unchecked") // A type is the factory of its own states.
+    private static <S, O, R> Instance<S, O, R> create(ObjectType<S, O, R> type, Spec spec, Workers workers) {
+        return new Instance<>(type, type instanceof TimedState.Factory<?> factory ? (S) factory.create(spec) : type.create(), workers);
     }
 
     /// Another instance of the same type, with the state of a snapshot. It passes on whatever the type throws.
@@ -99,17 +107,38 @@ public final class Instance<S, O, R> {
     private void measure() {
         // An absurd estimate must not overflow the node's sums.
         sizeBytes = Math.clamp(type.sizeBytes(state), 0, 1L << 44);
+        if (state instanceof TimedState timed) {
+            outlook = new Outlook(timed.dueMicros(), timed.isReady(false), timed.isReady(true));
+        }
+    }
+
+    /// From when [#apply] has something to do even without operations.
+    public long dueMicros() {
+        return outlook.dueMicros;
+    }
+
+    /// See [TimedState#isReady].
+    public boolean isReady(boolean isSecond) {
+        return isSecond ? outlook.isSecondReady : outlook.isFirstReady;
+    }
+
+    /// Captures the pieces of a dump, unless that holds the object's snapshot.
+    public Optional<Iterable<byte[]>> export() {
+        return state instanceof TimedState timed ? Optional.of(timed.export()) : Optional.empty();
     }
 
     /// Applies operations with the outcome that they would have in the given order.
     ///
     /// @param roomBytes how long those that may grow can be together; the others are refused
-    public List<Answer> apply(List<byte[]> requests, long roomBytes) throws ExecutionException {
+    public List<Answer> apply(List<byte[]> requests, long roomBytes, long timeMicros) throws ExecutionException {
         AtomicBoolean isBlocked = new AtomicBoolean(true);
         return workers.supervise(() -> {
             lock.writeLock().lock();
             try {
                 isBlocked.set(false);
+                if (state instanceof TimedState timed) {
+                    timed.advance(timeMicros);
+                }
                 return applyLocked(requests, roomBytes);
             } catch (Exception | Error e) {
                 // This comes before the unlock, so no query sees what the failure has left.

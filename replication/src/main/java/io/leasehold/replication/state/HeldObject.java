@@ -17,6 +17,7 @@ import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -27,7 +28,7 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// An object of a user's type, or a sorted map.
+/// An object of a user's type, a sorted map or a work queue.
 ///
 /// A replica that cannot run it *suspends* it: it drops the state, skips the object's commands and lets no snapshot of the group succeed.
 /// The disk thus keeps all that a restart needs. The group's other structures go on, because nothing that they see depends on an object:
@@ -170,7 +171,7 @@ public final class HeldObject extends Held {
                 }
             }
             try {
-                List<Answer> results = running.apply(fresh, now.roomBytes());
+                List<Answer> results = running.apply(fresh, now.roomBytes(), now.timeMicros);
                 use(running);
                 return merge(commands, earlier, results, now);
             } catch (ExecutionException e) {
@@ -209,13 +210,27 @@ public final class HeldObject extends Held {
     }
 
     @Override
+    public boolean isReady(boolean isSecond) {
+        Instance<?, ?, ?> running = instance;
+        return running == null || running.isReady(isSecond);
+    }
+
+    @Override
     long dueMicros() {
-        return kept.dueMicros();
+        return Math.min(kept.dueMicros(), stateDueMicros());
+    }
+
+    private long stateDueMicros() {
+        Instance<?, ?, ?> running = instance;
+        return running == null ? Long.MAX_VALUE : running.dueMicros();
     }
 
     @Override
     void expire(Moment now) {
         kept.forgetOld(now.timeMicros);
+        if (stateDueMicros() <= now.timeMicros) {
+            List<Answer> _ = invokeDistinct(List.of(), now);
+        }
     }
 
     /// The pieces of an unfinished restore come first, between two empty records.
@@ -225,10 +240,15 @@ public final class HeldObject extends Held {
         return Image.concat(List.of(mark, Image.of(List.copyOf(loaded)), mark, kept.capture(), captureState(UnaryOperator.identity())));
     }
 
-    /// Its last piece is empty, which tells an empty snapshot from an object that was never used.
+    /// A snapshot's last piece is empty, which tells an empty snapshot from an object that was never used.
     @Override
     Image export(long timeMicros) {
-        return loaded.isEmpty() ? captureState(ExportWriter::piece) : failing(UNFINISHED);
+        if (!loaded.isEmpty()) {
+            return failing(UNFINISHED);
+        }
+        return Optional.ofNullable(instance).flatMap(Instance::export)
+                .<Image>map(pieces -> records -> pieces.forEach(piece -> records.accept(ExportWriter.piece(piece))))
+                .orElseGet(() -> captureState(ExportWriter::piece));
     }
 
     private Image captureState(UnaryOperator<byte[]> toRecord) {

@@ -15,7 +15,8 @@ public final class Types {
     public static final Contents MEMORY = new MemoryContents();
     /// By their codes in a dump, from 1.
     public static final List<Contents> ALL =
-            List.of(new MapContents(), new QueueContents(), new CounterContents(), MEMORY, new SortedMapContents(), new ObjectContents());
+            List.of(new MapContents(), new QueueContents(), new CounterContents(), MEMORY, new SortedMapContents(), new ObjectContents(),
+                    new WorkQueueContents());
 
     private Types() {
     }
@@ -34,6 +35,9 @@ public final class Types {
     /// As [#of(StructureInfo)], for a name in a catalogue.
     public static Optional<Item.Structure> of(Structure structure) {
         Spec spec = structure.spec();
+        if (spec.isWorkQueue()) {
+            return of(Backups.describe(structure));
+        }
         return of(spec.kind()).map(contents -> new Item.Structure(contents, spec.name(), spec.codecs(), spec.capacity(),
                 Duration.of(spec.visibilityMicros(), ChronoUnit.MICROS), structure.replicas(), structure.places().size()));
     }

@@ -115,6 +115,8 @@ final class CrossVersionTest {
                 Leasehold client = Leasehold.connect(nodes.addresses().getFirst().toString())) {
             GroupMoves moves = GroupMoves.of(client, DurableData.TIMEOUT, _ -> { });
             assertThatIllegalStateException().isThrownBy(moves::rebalance).withMessageContaining("0.2.0");
+            assertThatIllegalArgumentException().isThrownBy(client.workQueue("work", Codec.INT).replicas(3)::open)
+                    .withMessageContaining("upgrade the nodes [2]");
             current.run(DurableClient.Step.WRITE_ROUND);
             current.awaitInSync();
 
@@ -180,6 +182,7 @@ final class CrossVersionTest {
                 assertThat(client.lock("replicated").tryLock(1, TimeUnit.MINUTES)).isTrue();
                 assertThat(client.describe("replicated").orElseThrow().replicas()).isEqualTo(nodes.addresses().size());
             }
+            client.workQueue("work", Codec.INT).replicas(1).timeout(DurableData.TIMEOUT).open().close();
             released.run(DurableClient.Step.LIST);
             released.run(DurableClient.Step.LOCK);
             released.run(DurableClient.Step.UNLOCK);

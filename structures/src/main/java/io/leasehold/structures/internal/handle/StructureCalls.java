@@ -43,6 +43,7 @@ public final class StructureCalls {
     /// The first byte of a description.
     public static final byte MAP = 1;
     public static final byte QUEUE = 2;
+    public static final byte WORK_QUEUE = 3;
 
     public static final int LANES = 256;
     /// Longer entries and elements go one-sidedly: their transfer outweighs the round trips, and the node would have to buffer them.

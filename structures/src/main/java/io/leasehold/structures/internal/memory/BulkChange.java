@@ -26,6 +26,11 @@ public final class BulkChange {
         count += hasChanged ? 1 : 0;
     }
 
+    /// Notes a step with any number of changes.
+    public void note(int changes) {
+        count += changes;
+    }
+
     /// The changes that were noted so far.
     public long count() {
         return count;

@@ -37,7 +37,7 @@ public record Blocking(LongSupplier clock, @Nullable Supplier<Backoff> backoffs,
     private static final long POLL_NANOS = 1_000_000;
 
     /// For a queue whose attempts are too costly to poll with.
-    static Blocking parking(LongSupplier clock, Supplier<CompletableFuture<?>> watches, long outageNanosMax) {
+    public static Blocking parking(LongSupplier clock, Supplier<CompletableFuture<?>> watches, long outageNanosMax) {
         return new Blocking(clock, null, new Waiters(watches), outageNanosMax);
     }
 

@@ -13,7 +13,10 @@ import io.leasehold.structures.internal.retry.Deadline;
 /// @param trustsClocks whether queries may rely on the leader's clock
 public record ObjectStore(ClusterClient client, Structure structure, boolean trustsClocks) implements Share.Store {
     public byte[] apply(String what, byte[] operation, boolean isQuery) {
-        Deadline deadline = client.begin(what);
+        return apply(client.begin(what), operation, isQuery);
+    }
+
+    public byte[] apply(Deadline deadline, byte[] operation, boolean isQuery) {
         Place place = structure.places().getFirst();
         if (!isQuery) {
             return client.run(place, new Operation.Invoke(operation), Answer.Data.class, deadline).bytes();

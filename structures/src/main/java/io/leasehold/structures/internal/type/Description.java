@@ -30,7 +30,8 @@ public record Description(StructureType type, String name, List<String> codecs, 
 
     /// The same for a durable cluster's catalogue.
     public Spec spec() {
-        return new Spec(type.replicatedAs().orElseThrow(), name, codecs, capacity, TimeUnit.MICROSECONDS.convert(visibility));
+        return new Spec(type.replicatedAs().orElseThrow(), name, type.catalogueCodecs(this), capacity,
+                TimeUnit.MICROSECONDS.convert(visibility));
     }
 
     /// Refuses to take what the name stands for as this structure, unless it has this kind and these codecs.

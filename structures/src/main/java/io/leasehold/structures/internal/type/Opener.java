@@ -143,6 +143,11 @@ public record Opener(Supplier<Session> connection, Pacing pacing, List<Structure
 
     /// Destroys the replicated structure `name`, or else the one in the heap of that name.
     public void destroy(StructureType type, String name) {
+        if (type.replicatedAs().equals(Optional.of(Spec.Kind.OBJECT))) {
+            // The catalogue takes several kinds for objects, and would destroy any of them.
+            replication(TimeLimit.DEFAULT).flatMap(catalogue -> catalogue.find(name)).map(found -> recognise(found.spec()).type().noun())
+                    .ifPresent(found -> Description.of(type, name).requireKind(found, "; nothing was destroyed"));
+        }
         if (Spec.isName(name) && type.replicatedAs()
                 .flatMap(kind -> replication(TimeLimit.DEFAULT).map(catalogue -> catalogue.destroy(kind, name))).orElse(false)) {
             return;

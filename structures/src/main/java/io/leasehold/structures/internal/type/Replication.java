@@ -91,6 +91,8 @@ public record Replication(Session session, ClusterClient client) {
     /// A group may move to any member, and all of them must be able to read the catalogue.
     public static void requireType(Peers peers, Spec spec) {
         List<Integer> lacking = spec.kind().isObject() ? peers.lacking(spec.type()) : List.of();
+        Preconditions.checkArgument(lacking.isEmpty() || !spec.isWorkQueue(), "'%s' was not created: upgrade the nodes %s, which have no"
+                + " work queues", spec.name(), lacking);
         Preconditions.checkArgument(lacking.isEmpty(), "'%s' was not created: the nodes %s lack the type and codecs %s. Put its jar on the"
                 + " class path of each node, and name its class in META-INF/services/%s", spec.name(), lacking, spec.type(),
                 ObjectType.class.getName());

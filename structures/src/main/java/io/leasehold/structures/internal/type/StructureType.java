@@ -21,6 +21,11 @@ public interface StructureType {
         return Stream.of(Spec.Kind.values()).filter(kind -> kind.noun().equals(noun())).findAny();
     }
 
+    /// What the catalogue stores as [Spec#codecs], from which [#recognise(Spec)] must get the description back.
+    default List<String> catalogueCodecs(Description description) {
+        return description.codecs();
+    }
+
     default String noun() {
         return name().replace('-', ' ');
     }

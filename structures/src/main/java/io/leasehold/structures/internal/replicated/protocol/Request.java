@@ -24,7 +24,8 @@ public record Request(long cluster, int group, Body body) {
     public record Authorise(int slot) implements Body {
     }
 
-    /// Waits at the leader for about a second until a queue has an element, or room: `Value`, 1 if it may have.
+    /// Waits at the leader for about a second until a queue has an element, or room: `Value`, 1 if it may have. For a work queue,
+    /// `forRoom` stands for a dead letter.
     public record Await(int slot, boolean forRoom) implements Body {
     }
 

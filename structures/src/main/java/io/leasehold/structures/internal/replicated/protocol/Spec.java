@@ -18,6 +18,7 @@ public record Spec(Kind kind, String name, List<String> codecs, long capacity, l
     public static final int NAME_BYTES_MAX = 200;
     /// The [#signature] of the type that nodes keep a sorted map in.
     public static final List<String> SORTED_MAP_TYPE = List.of("leasehold/sorted-map/1", "sorted-operation/1", "sorted-result/1");
+    public static final List<String> WORK_QUEUE_TYPE = List.of("leasehold/work-queue/1", "work-operation/1", "work-result/1");
 
     public static final long WITH_EVENTS = 1;
 
@@ -78,7 +79,13 @@ public record Spec(Kind kind, String name, List<String> codecs, long capacity, l
 
     /// The signature of an object's type.
     public List<String> type() {
-        return kind == Kind.SORTED_MAP ? SORTED_MAP_TYPE : codecs;
+        return kind == Kind.SORTED_MAP ? SORTED_MAP_TYPE : isWorkQueue() ? WORK_QUEUE_TYPE : codecs;
+    }
+
+    /// A work queue is an object, because 0.2.0 cannot read a catalogue with a further [Kind]. The name of its type is followed by that of
+    /// its jobs' codec, and by its limit of deliveries as a decimal number.
+    public boolean isWorkQueue() {
+        return kind == Kind.OBJECT && codecs.getFirst().equals(WORK_QUEUE_TYPE.getFirst());
     }
 
     public static Spec decode(Decoder in) {

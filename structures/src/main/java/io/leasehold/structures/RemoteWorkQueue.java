@@ -1,0 +1,245 @@
+package io.leasehold.structures;
+
+import com.google.common.base.Preconditions;
+import com.google.common.collect.Lists;
+import io.leasehold.lease.CapacityException;
+import io.leasehold.lease.OutcomeUnknownException;
+import io.leasehold.structures.internal.handle.Share;
+import io.leasehold.structures.internal.memory.BulkChange;
+import io.leasehold.structures.internal.queue.Blocking;
+import io.leasehold.structures.internal.replicated.protocol.Operation;
+import io.leasehold.structures.internal.retry.Durations;
+import io.leasehold.structures.internal.value.ArrayCodec;
+import io.leasehold.structures.internal.work.Element;
+import io.leasehold.structures.internal.work.WorkOperation;
+import io.leasehold.structures.internal.work.WorkResult;
+import io.leasehold.structures.internal.work.WorkShape;
+import io.leasehold.structures.internal.work.WorkStore;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.BiFunction;
+import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// A queue of jobs with delays, delivery counts and dead letters, shared by any number of processes. Thread-safe.
+///
+/// A job stays until a consumer acknowledges it, so it is delivered at least once. One that is released, or not acknowledged within the
+/// visibility timeout, is delivered again, and becomes a *dead letter* after [WorkQueueBuilder#maxDeliveries] deliveries. Jobs come in the
+/// order in which they fell due, and never earlier, by the clock of the node.
+///
+/// An operation takes one round trip. An encoded value has up to 1 MiB. Scans and counts need READ, and all else needs WRITE.
+///
+/// @param <E> the values of the jobs
+public final class RemoteWorkQueue<E> implements AutoCloseable {
+    private final String name;
+    private final Share<WorkStore> store;
+    private final Codec<E> codec;
+    private final Blocking consumers;
+    private final Blocking deadLetterConsumers;
+
+    /// How many jobs were in each state at one moment. Immutable.
+    public static final class Counts {
+        private final WorkResult.Counts counts;
+
+        private Counts(WorkResult.Counts counts) {
+            this.counts = counts;
+        }
+
+        /// Those that a consumer can receive.
+        public long ready() {
+            return counts.ready();
+        }
+
+        /// Those that wait for their delay. If thousands fall due at once, they take several operations to count as ready.
+        public long delayed() {
+            return counts.delayed();
+        }
+
+        /// Those that consumers hold, except dead letters.
+        public long inFlight() {
+            return counts.inFlight();
+        }
+
+        /// All dead letters.
+        public long deadLetters() {
+            return counts.dead();
+        }
+
+        /// The sum of the other four, which the capacity bounds.
+        public long total() {
+            return ready() + delayed() + inFlight() + deadLetters();
+        }
+
+        @Override
+        public String toString() {
+            return ready() + " ready, " + delayed() + " delayed, " + inFlight() + " in flight, " + deadLetters() + " dead";
+        }
+    }
+
+    RemoteWorkQueue(String name, Share<WorkStore> store, Codec<E> codec, LongSupplier clock) {
+        this.name = name;
+        this.store = store;
+        this.codec = codec;
+        WorkStore opened = store.get();
+        consumers = Blocking.parking(clock, () -> opened.watch(false), Long.MAX_VALUE);
+        deadLetterConsumers = Blocking.parking(clock, () -> opened.watch(true), Long.MAX_VALUE);
+    }
+
+    /// The name under which the queue was opened.
+    public String name() {
+        return name;
+    }
+
+    /// As [#add(Object, Duration)], without a delay.
+    public void add(E value) {
+        add(value, Duration.ZERO);
+    }
+
+    /// Adds a job that no consumer receives before `delay` has passed. That may be up to 100 years, and counts as zero if it is negative.
+    ///
+    /// @throws CapacityException if the queue or the node is full; nothing was added
+    public void add(E value, Duration delay) {
+        addAll(List.of(Objects.requireNonNull(value, "value")), delay);
+    }
+
+    /// As [#addAll(Collection, Duration)], without a delay.
+    public void addAll(Collection<? extends E> values) {
+        addAll(values, Duration.ZERO);
+    }
+
+    /// Adds jobs in their order, in atomic batches of up to 1,024 jobs and 512 KiB. A failure after the first batch has the effect
+    /// `UNKNOWN`.
+    public void addAll(Collection<? extends E> values, Duration delay) {
+        long delayMicros = WorkShape.micros(delay);
+        addElements(List.<E>copyOf(values).stream().map(one -> new Element(delayMicros, 0, false, ArrayCodec.encode(codec, one))).toList());
+    }
+
+    void addElements(List<Element> elements) {
+        store.get().apply(queue -> BulkChange.run(bulk -> {
+            int added = 0;
+            while (added < elements.size()) {
+                List<Element> batch = Operation.firstBatch(elements.subList(added, elements.size()), element -> element.bytes().length);
+                if (queue.run(new WorkOperation.Add(batch), true) instanceof WorkResult.Full(boolean isAtCapacity)) {
+                    throw CapacityException.of("work queue '" + name + "' took " + added + " of " + elements.size() + " jobs: "
+                            + (isAtCapacity ? "more would exceed its capacity, which includes dead letters"
+                                    : "its node's Java heap has no room; acknowledge jobs and dead letters, or raise the node's -Xmx"));
+                }
+                bulk.note(true);
+                added += batch.size();
+            }
+        }));
+    }
+
+    /// Receives the next job, and waits up to `timeout` for one, also through an outage; `null` if there was none.
+    public @Nullable Job<E> receive(Duration timeout) throws InterruptedException {
+        return receive(1, timeout).stream().findFirst().orElse(null);
+    }
+
+    /// Receives up to `most` jobs, and waits up to `timeout` for the first. A batch ends at 1,024 jobs or 128 KiB.
+    public List<Job<E>> receive(int most, Duration timeout) throws InterruptedException {
+        Preconditions.checkArgument(most >= 1, "most %s is less than 1", most);
+        return await(consumers, new WorkOperation.Receive(false, Math.min(most, WorkOperation.BATCH_MAX)), timeout);
+    }
+
+    /// As [#receive(Duration)], for the next dead letter. It stays one until the consumer acknowledges or redrives it.
+    public @Nullable Job<E> receiveDeadLetter(Duration timeout) throws InterruptedException {
+        return await(deadLetterConsumers, new WorkOperation.Receive(true, 1), timeout).stream().findFirst().orElse(null);
+    }
+
+    private List<Job<E>> await(Blocking line, WorkOperation.Receive receive, Duration timeout) throws InterruptedException {
+        long timeoutNanos = Durations.nanos(timeout);
+        long startNanos = line.clock().getAsLong();
+        List<Job<E>> received = line.await(timeoutNanos, () -> {
+            try {
+                List<Job<E>> jobs = store.get().apply(queue -> queue.run(receive, timeoutNanos == 0) instanceof WorkResult.Received some
+                        ? jobsOf(queue, some.jobs(), some.receipt()) : List.of());
+                return jobs.isEmpty() ? null : jobs;
+            } catch (OutcomeUnknownException e) {
+                if (line.clock().getAsLong() - startNanos >= timeoutNanos) {
+                    throw e;
+                }
+                // What the lost response held times out as if its consumer had died, so the caller can go on waiting.
+                return null;
+            }
+        });
+        return received == null ? List.of() : received;
+    }
+
+    private List<Job<E>> jobsOf(WorkStore.Target queue, List<WorkResult.Found> found, long receipt) {
+        return found.stream().map(one -> new Job<>(queue, codec, one, receipt)).toList();
+    }
+
+    /// Acknowledges jobs with one round trip for every 1,024, and returns how many of them their consumer still held.
+    public int acknowledgeAll(Collection<Job<E>> jobs) {
+        WorkStore _ = store.get();
+        Map<WorkStore.Target, List<WorkOperation.Receipt>> byQueue =
+                jobs.stream().collect(Collectors.groupingBy(job -> job.queue, Collectors.mapping(Job::receipt, Collectors.toList())));
+        return (int) BulkChange.run(bulk -> byQueue.forEach((queue, receipts) -> {
+            for (List<WorkOperation.Receipt> batch : Lists.partition(receipts, WorkOperation.BATCH_MAX)) {
+                WorkOperation settle = new WorkOperation.Settle(WorkOperation.Verdict.ACKNOWLEDGE, 0, batch);
+                bulk.note(((WorkResult.Done) queue.run(settle, true)).count());
+            }
+        }));
+    }
+
+    /// All jobs and dead letters in the order in which they were added, without delivering them. The stream reads page by page. It has each
+    /// job once that stays throughout, and none that is added later.
+    public Stream<Job<E>> scan() {
+        return browse(false);
+    }
+
+    /// As [#scan], for the dead letters alone.
+    public Stream<Job<E>> deadLetters() {
+        return browse(true);
+    }
+
+    private Stream<Job<E>> browse(boolean isDeadOnly) {
+        return store.get().apply(queue -> pages(queue, 0, Long.MAX_VALUE, (from, to) -> new WorkOperation.Browse(isDeadOnly, from, to))
+                .flatMap(page -> jobsOf(queue, page.jobs(), 0).stream()));
+    }
+
+    /// Puts all dead letters that no consumer holds at the end of the queue, with a delivery count of 0, and returns how many.
+    public long redriveAll() {
+        return redriveRange(0, Long.MAX_VALUE);
+    }
+
+    /// As [#redriveAll], for the dead letter with this [id][Job#id]. It returns false if there is none, or a consumer holds it.
+    public boolean redrive(long id) {
+        return redriveRange(id, id + 1) > 0;
+    }
+
+    private long redriveRange(long from, long to) {
+        return store.get().apply(queue -> BulkChange.run(
+                bulk -> pages(queue, from, to, WorkOperation.Redrive::new).forEach(page -> bulk.note(page.count()))));
+    }
+
+    private static Stream<WorkResult.Page> pages(WorkStore.Target queue, long from, long to, BiFunction<Long, Long, WorkOperation> step) {
+        return Stream.iterate(Optional.of((WorkResult.Page) queue.run(step.apply(from, to), true)), Optional::isPresent,
+                last -> last.filter(page -> page.next() < page.end())
+                        .map(page -> (WorkResult.Page) queue.run(step.apply(page.next(), page.end()), true))).map(Optional::orElseThrow);
+    }
+
+    /// Counts the jobs, in a time that does not depend on their number.
+    public Counts counts() {
+        return new Counts((WorkResult.Counts) store.get().apply(queue -> queue.run(new WorkOperation.Count(), true)));
+    }
+
+    /// Closes this handle, whose blocked callers throw [IllegalStateException]. Jobs that it has not settled time out.
+    @Override
+    public void close() {
+        store.close();
+        consumers.close();
+        deadLetterConsumers.close();
+    }
+
+    @Override
+    public String toString() {
+        return "RemoteWorkQueue[" + name + "]";
+    }
+}

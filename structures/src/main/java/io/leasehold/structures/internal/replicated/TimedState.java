@@ -1,0 +1,23 @@
+package io.leasehold.structures.internal.replicated;
+
+import io.leasehold.structures.internal.replicated.protocol.Spec;
+
+/// The state of a built-in object that the time of its log changes, and for which clients wait. It must be as deterministic as its type.
+public interface TimedState {
+    /// A type whose states depend on what the catalogue says of their objects.
+    interface Factory<S> {
+        S create(Spec spec);
+    }
+
+    /// Sets the time, which never goes back, and does a bounded part of what is due.
+    void advance(long timeMicros);
+
+    /// When [#advance] next has something to do.
+    long dueMicros();
+
+    /// Whether a client that waits for the first or for the second of its two conditions should try again.
+    boolean isReady(boolean isSecond);
+
+    /// Captures the pieces that a dump holds of it. Another thread reads them.
+    Iterable<byte[]> export();
+}

@@ -1,0 +1,96 @@
+package io.leasehold.structures.internal.work;
+
+import io.leasehold.structures.AccessPath;
+import io.leasehold.structures.internal.async.Waiters;
+import io.leasehold.structures.internal.handle.CallLink;
+import io.leasehold.structures.internal.handle.Calls;
+import io.leasehold.structures.internal.handle.Engine;
+import io.leasehold.structures.internal.handle.Handle;
+import io.leasehold.structures.internal.handle.StructureCalls;
+import io.leasehold.structures.internal.memory.Memory;
+import io.leasehold.structures.internal.memory.leased.HeapMemory;
+import io.leasehold.structures.internal.memory.leased.SpreadMemory;
+import io.leasehold.structures.internal.replicated.protocol.Decoder;
+import io.leasehold.structures.internal.retry.TimeLimit;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/// The calls of one attachment to a [WorkService]. Thread-safe.
+///
+/// @param idle what each line said when it was last found idle
+record WorkEngine(HeapMemory memory, CallLink link, String what, Map<Boolean, Idle> idle) implements Engine<WorkEngine> {
+    /// A watch is renewed after this time, which bounds the harm of one that the node has lost.
+    private static final long WATCH_NANOS_MAX = TimeUnit.SECONDS.toNanos(20);
+
+    /// While the line's word in the root stays `readyMicros`, it has no job before about `untilNanos` of this client's clock.
+    record Idle(long readyMicros, long untilNanos) {
+    }
+
+    static WorkEngine of(Memory memory, String what, TimeLimit timeout) {
+        CallLink link = CallLink.required(home(memory), AccessPath.CALLS, StructureCalls.describe(StructureCalls.WORK_QUEUE), timeout);
+        return new WorkEngine((HeapMemory) memory, link, what, new ConcurrentHashMap<>());
+    }
+
+    private static Memory home(Memory memory) {
+        return memory instanceof SpreadMemory spread ? spread.home() : memory;
+    }
+
+    @Override
+    public WorkEngine on(Memory other) {
+        return new WorkEngine((HeapMemory) other, link.on(home(other)), what, idle);
+    }
+
+    private WorkResult run(WorkOperation operation) {
+        byte[] bytes = operation.encode();
+        boolean isUpdate = !operation.isQuery();
+        WorkResult result = Decoder.read(link.insist(what, CallLink.newRequest(isUpdate, bytes.length).put(bytes), isUpdate),
+                WorkResult::decode);
+        if (operation instanceof WorkOperation.Receive receive && result instanceof WorkResult.Idle(long dueMicros, long nowMicros)) {
+            long waitNanos = Math.min(WATCH_NANOS_MAX, TimeUnit.MICROSECONDS.toNanos(dueMicros - nowMicros));
+            idle.put(receive.isDead(), new Idle(dueMicros, memory.clock().getAsLong() + waitNanos));
+        }
+        return result;
+    }
+
+    private CompletableFuture<?> watch(boolean isDead) {
+        Idle last = idle.get(isDead);
+        CompletableFuture<Boolean> change = last == null ? null
+                : memory.awaitChange(Map.of(WorkRoot.readyWord(memory.root(), isDead), last.readyMicros),
+                        Duration.ofNanos(Math.max(1, last.untilNanos - memory.clock().getAsLong())));
+        return change != null ? change : Waiters.pause(Waiters.RETRY_NANOS);
+    }
+
+    @Override
+    public void close() {
+        link.close();
+    }
+
+    record Store(Calls<WorkEngine> calls) implements WorkStore {
+        @Override
+        public <T extends @Nullable Object> T apply(Function<Target, T> use) {
+            return calls.onHandle(handle -> use.apply(new OnHandle(handle)));
+        }
+
+        @Override
+        public CompletableFuture<?> watch(boolean isDead) {
+            return calls.handle().engine().watch(isDead);
+        }
+
+        @Override
+        public void close() {
+            calls.close();
+        }
+    }
+
+    private record OnHandle(Handle<WorkEngine> handle) implements WorkStore.Target {
+        @Override
+        public WorkResult run(WorkOperation operation, boolean waits) {
+            return handle.call(operation, WorkEngine::run, waits);
+        }
+    }
+}

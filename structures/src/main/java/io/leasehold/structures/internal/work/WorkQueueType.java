@@ -1,0 +1,85 @@
+package io.leasehold.structures.internal.work;
+
+import com.google.common.collect.Range;
+import io.leasehold.lease.internal.resident.ResidentMemory;
+import io.leasehold.structures.Protection;
+import io.leasehold.structures.internal.handle.Service;
+import io.leasehold.structures.internal.handle.Share;
+import io.leasehold.structures.internal.handle.StructureCalls;
+import io.leasehold.structures.internal.memory.Memory;
+import io.leasehold.structures.internal.memory.leased.LeaseTerms;
+import io.leasehold.structures.internal.replicated.ObjectStore;
+import io.leasehold.structures.internal.replicated.protocol.Spec;
+import io.leasehold.structures.internal.type.Description;
+import io.leasehold.structures.internal.type.HandleSettings;
+import io.leasehold.structures.internal.type.HeapType;
+import io.leasehold.structures.internal.type.Heaps;
+import io.leasehold.structures.internal.type.Opener;
+import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
+
+/// The work queue among the kinds of structure.
+public record WorkQueueType(String name, Root root) implements HeapType {
+    public static final WorkQueueType TYPE =
+            new WorkQueueType("work-queue", new Root(WorkRoot.FORMAT, Range.singleton((long) WorkRoot.BYTES), LeaseTerms.DEFAULT));
+
+    public Share<WorkStore> open(Opener opener, String queue, WorkShape.Wanted wanted, HandleSettings settings) {
+        String what = "an operation on work queue '" + queue + "'";
+        // A queue that takes the place of a lost one gets its shape.
+        AtomicReference<WorkShape> shape = new AtomicReference<>(wanted.orDefaults());
+        Function<Memory, WorkEngine> engines = memory -> {
+            WorkEngine engine = WorkEngine.of(memory, what, settings.timeout());
+            WorkShape stored = WorkRoot.open(memory, queue, Objects.requireNonNull(shape.get()), settings.timeout());
+            wanted.require(queue, stored);
+            shape.set(stored);
+            return engine;
+        };
+        return opener.<WorkStore>open(describe(queue, wanted.orDefaults()), settings, List.of(wanted), (client, found) -> {
+            wanted.require(queue, WorkShape.of(found.spec()));
+            // Queries go through the log, so that they see what has fallen due.
+            return new ReplicatedWork(new ObjectStore(client, found, false), what);
+        }, new Heaps.Use<>(Protection.STRUCTURE, _ -> newRootBytes(), engines, WorkEngine.Store::new));
+    }
+
+    @Override
+    public Description describe(String queue, MemorySegment header) {
+        return describe(queue, WorkRoot.decode(queue, header));
+    }
+
+    private Description describe(String queue, WorkShape shape) {
+        return new Description(this, queue, List.of(shape.codec()), shape.capacity(), shape.visibility(), List.of(),
+                Map.of(WorkShape.MAX_DELIVERIES, (long) shape.maxDeliveries()));
+    }
+
+    @Override
+    public Optional<Spec.Kind> replicatedAs() {
+        return Optional.of(Spec.Kind.OBJECT);
+    }
+
+    @Override
+    public List<String> catalogueCodecs(Description queue) {
+        return List.of(Spec.WORK_QUEUE_TYPE.getFirst(), queue.codecs().getFirst(),
+                String.valueOf(queue.options().get(WorkShape.MAX_DELIVERIES)));
+    }
+
+    @Override
+    public Optional<Description> recognise(Spec spec) {
+        try {
+            return spec.isWorkQueue() ? Optional.of(describe(spec.name(), WorkShape.of(spec))) : Optional.empty();
+        } catch (IllegalArgumentException _) {
+            // A client has made the spec up. It can still be listed and destroyed as an object.
+            return Optional.empty();
+        }
+    }
+
+    @Override
+    public Optional<Service> serve(byte code, ByteBuffer description, ResidentMemory memory) {
+        return code == StructureCalls.WORK_QUEUE ? Optional.of(new WorkService(memory)) : Optional.empty();
+    }
+}

@@ -1,0 +1,61 @@
+package io.leasehold.structures.internal.work;
+
+import io.leasehold.lease.internal.resident.Declined;
+import io.leasehold.lease.internal.resident.GrowingBuffer;
+import io.leasehold.lease.internal.resident.ResidentMemory;
+import io.leasehold.structures.internal.handle.JavaHeapShare;
+import io.leasehold.structures.internal.handle.Service;
+import io.leasehold.structures.internal.replicated.protocol.Decoder;
+import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
+import java.util.concurrent.TimeUnit;
+
+/// Runs a [WorkState] in a node's resident engine, by the node's monotonic clock. A call has one operation.
+final class WorkService implements Service {
+    private final ResidentMemory memory;
+    private final WorkState state;
+    private final JavaHeapShare share = new JavaHeapShare();
+    private final long startNanos;
+
+    WorkService(ResidentMemory memory) {
+        this.memory = memory;
+        byte[] root = new byte[WorkRoot.BYTES];
+        memory.read(memory.root(), root, 0, root.length);
+        state = new WorkState(WorkRoot.decode(memory.name(), MemorySegment.ofArray(root)));
+        startNanos = memory.nanos();
+    }
+
+    @Override
+    public void serve(ByteBuffer operations, boolean mayWrite, GrowingBuffer results) {
+        WorkOperation operation = decode(operations);
+        if (!mayWrite && !operation.isQuery()) {
+            throw new Declined("a query must not change the queue");
+        }
+        state.advance(TimeUnit.NANOSECONDS.toMicros(memory.nanos() - startNanos));
+        WorkResult result = operation instanceof WorkOperation.Add && share.isExceeded() ? new WorkResult.Full(false)
+                : state.apply(operation);
+        share.add(state.sizeBytes() - share.bytes());
+        memory.setWord(WorkRoot.readyWord(memory.root(), false), state.readyMicros(false));
+        memory.setWord(WorkRoot.readyWord(memory.root(), true), state.readyMicros(true));
+        byte[] encoded = result.encode();
+        results.room(encoded.length).put(encoded);
+    }
+
+    private static WorkOperation decode(ByteBuffer operations) {
+        try {
+            return Decoder.read(operations, WorkOperation::decode);
+        } catch (IllegalArgumentException e) {
+            throw new Declined("the operation is malformed: " + e.getMessage());
+        }
+    }
+
+    @Override
+    public boolean isStateful() {
+        return true;
+    }
+
+    @Override
+    public void close() {
+        share.close();
+    }
+}

@@ -1,0 +1,76 @@
+package io.leasehold.structures.internal.work;
+
+import com.google.common.base.Preconditions;
+import io.leasehold.structures.internal.replicated.protocol.Decoder;
+import io.leasehold.structures.internal.replicated.protocol.Encoder;
+import io.leasehold.structures.internal.replicated.protocol.Spec;
+import io.leasehold.structures.internal.value.CodecName;
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
+import java.util.concurrent.TimeUnit;
+
+/// What a work queue stores of its options.
+public record WorkShape(String codec, long capacity, long visibilityMicros, int maxDeliveries) {
+    public static final long UNBOUNDED = 0;
+    public static final String MAX_DELIVERIES = "maxDeliveries";
+    static final long DELAY_MICROS_MAX = TimeUnit.DAYS.toMicros(36_500);
+
+    /// Checks the ranges.
+    public WorkShape {
+        CodecName.check(codec);
+        Preconditions.checkArgument(capacity >= 0, "the capacity %s is negative", capacity);
+        Preconditions.checkArgument(visibilityMicros > 0 && visibilityMicros <= DELAY_MICROS_MAX,
+                "the visibility timeout must be positive, and at most 100 years");
+        Preconditions.checkArgument(maxDeliveries >= 1, "maxDeliveries %s is less than 1", maxDeliveries);
+    }
+
+    /// The options that an opener has set; 0 stands for one that it has not.
+    public record Wanted(String codec, long capacity, long visibilityMicros, int maxDeliveries) {
+        private static final long USUAL_VISIBILITY_MICROS = TimeUnit.SECONDS.toMicros(30);
+        private static final int USUAL_DELIVERIES = 10;
+
+        /// The shape of a new queue.
+        public WorkShape orDefaults() {
+            return or(new WorkShape(codec, UNBOUNDED, USUAL_VISIBILITY_MICROS, USUAL_DELIVERIES));
+        }
+
+        private WorkShape or(WorkShape other) {
+            return new WorkShape(codec, capacity != 0 ? capacity : other.capacity,
+                    visibilityMicros != 0 ? visibilityMicros : other.visibilityMicros,
+                    maxDeliveries != 0 ? maxDeliveries : other.maxDeliveries);
+        }
+
+        void require(String name, WorkShape stored) {
+            Preconditions.checkArgument(or(stored).equals(stored), "'%s' was created with %s, not %s", name, stored, or(stored));
+        }
+    }
+
+    /// Rounds a delay up to microseconds. One that is negative has passed.
+    public static long micros(Duration delay) {
+        Preconditions.checkArgument(delay.compareTo(Duration.of(DELAY_MICROS_MAX, ChronoUnit.MICROS)) <= 0, "%s is over 100 years", delay);
+        return delay.isNegative() ? 0 : Math.ceilDiv(delay.toNanos(), 1000);
+    }
+
+    Duration visibility() {
+        return Duration.of(visibilityMicros, ChronoUnit.MICROS);
+    }
+
+    /// See [Spec#isWorkQueue].
+    static WorkShape of(Spec spec) {
+        return new WorkShape(spec.codecs().get(1), spec.capacity(), spec.visibilityMicros(), Integer.parseInt(spec.codecs().get(2)));
+    }
+
+    static WorkShape decode(Decoder in) {
+        return new WorkShape(in.text(), in.i64(), in.i64(), in.i32());
+    }
+
+    Encoder encode(Encoder out) {
+        return out.text(codec).i64(capacity).i64(visibilityMicros).i32(maxDeliveries);
+    }
+
+    @Override
+    public String toString() {
+        return "[codec " + codec + ", capacity " + (capacity == UNBOUNDED ? "unbounded" : capacity) + ", visibility " + visibility()
+                + ", maxDeliveries " + maxDeliveries + "]";
+    }
+}

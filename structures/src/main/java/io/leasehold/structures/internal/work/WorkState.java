@@ -1,0 +1,287 @@
+package io.leasehold.structures.internal.work;
+
+import com.google.common.collect.Iterables;
+import com.google.common.collect.Lists;
+import io.leasehold.structures.ObjectType;
+import io.leasehold.structures.internal.replicated.TimedState;
+import io.leasehold.structures.internal.replicated.protocol.Decoder;
+import io.leasehold.structures.internal.replicated.protocol.Encoder;
+import java.io.DataInput;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.NavigableSet;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/// The jobs and the dead letters of a work queue. It is deterministic, and queries do not change it. Not thread-safe.
+///
+/// Each job is in one of two *lines*, that of consumers or that of dead letters, where it is ready from some time on. A delay and a
+/// visibility timeout are both such a time. A job enters the line of dead letters with its last delivery, so no later step can lose it.
+///
+/// ```
+/// snapshot = length:i32 shape nowMicros:i64 nextId:i64 lastReceipt:i64 count:i32 job*
+/// job      = id:i64 dueMicros:i64 receipt:i64 deliveries:i32 isDead:u8 isReady:u8 length:i32 byte*
+/// ```
+public final class WorkState implements TimedState {
+    /// A job, the header of its array, and its entries in up to three trees.
+    private static final int JOB_BYTES = 240;
+    /// Any number of jobs can fall due at once, and the node must not stall. This belongs to the format of a log.
+    private static final int ADVANCE_MAX = 4 * WorkOperation.BATCH_MAX;
+    private static final Comparator<Job> BY_DUE = Comparator.comparingLong(Job::dueMicros).thenComparingLong(Job::id);
+
+    private final WorkShape shape;
+    private final NavigableMap<Long, Job> jobs = new TreeMap<>();
+    private final NavigableMap<Long, Job> deadLetters = new TreeMap<>();
+    private final Line live = new Line();
+    private final Line dead = new Line();
+    private long nowMicros;
+    private long nextId;
+    private long lastReceipt;
+    private long inFlight;
+    private long sizeBytes;
+
+    /// Immutable, so a snapshot copies only references.
+    ///
+    /// @param receipt 0 unless a consumer holds it
+    @SuppressWarnings("ArrayRecordComponent") // The bytes are not copied, and no code compares them.
+    private record Job(long id, long dueMicros, long receipt, int deliveries, boolean isDead, boolean isReady, byte[] bytes) {
+    }
+
+    private static final class Line {
+        final NavigableSet<Job> ready = new TreeSet<>(BY_DUE);
+        final NavigableSet<Job> pending = new TreeSet<>(BY_DUE);
+
+        long dueMicros() {
+            return pending.isEmpty() ? Long.MAX_VALUE : pending.first().dueMicros;
+        }
+    }
+
+    WorkState(WorkShape shape) {
+        this.shape = shape;
+    }
+
+    long sizeBytes() {
+        return sizeBytes;
+    }
+
+    private Line line(boolean isDead) {
+        return isDead ? dead : live;
+    }
+
+    /// Whether it is a dead letter, or will be one unless its consumer acknowledges it.
+    private boolean isSpent(Job job) {
+        return job.isDead || job.deliveries >= shape.maxDeliveries();
+    }
+
+    private NavigableSet<Job> setOf(Job job) {
+        return job.isReady ? line(isSpent(job)).ready : line(isSpent(job)).pending;
+    }
+
+    /// Adds a job, or replaces the one with its id.
+    private void put(Job job) {
+        Job before = jobs.put(job.id, job);
+        if (before != null) {
+            unlink(before);
+        }
+        setOf(job).add(job);
+        sizeBytes += (long) JOB_BYTES + job.bytes.length;
+        if (job.isDead) {
+            deadLetters.put(job.id, job);
+        } else if (job.receipt != 0) {
+            inFlight++;
+        }
+    }
+
+    private void unlink(Job job) {
+        setOf(job).remove(job);
+        sizeBytes -= (long) JOB_BYTES + job.bytes.length;
+        if (job.isDead) {
+            deadLetters.remove(job.id);
+        } else if (job.receipt != 0) {
+            inFlight--;
+        }
+    }
+
+    private void enqueue(long id, long dueMicros, int deliveries, boolean isDead, byte[] bytes) {
+        put(new Job(id, dueMicros, 0, deliveries, isDead, dueMicros <= nowMicros, bytes));
+    }
+
+    private void hold(Job job, long receipt, int deliveries) {
+        put(new Job(job.id, nowMicros + shape.visibilityMicros(), receipt, deliveries, job.isDead, false, job.bytes));
+    }
+
+    @Override
+    public void advance(long timeMicros) {
+        nowMicros = Math.max(nowMicros, timeMicros);
+        promote(live, ADVANCE_MAX);
+        promote(dead, ADVANCE_MAX);
+    }
+
+    private void promote(Line line, int most) {
+        for (int i = 0; i < most && line.dueMicros() <= nowMicros; i++) {
+            Job job = line.pending.first();
+            enqueue(job.id, job.dueMicros, job.deliveries, isSpent(job), job.bytes);
+        }
+    }
+
+    @Override
+    public long dueMicros() {
+        return Math.min(live.dueMicros(), dead.dueMicros());
+    }
+
+    @Override
+    public boolean isReady(boolean isDead) {
+        return !line(isDead).ready.isEmpty();
+    }
+
+    /// From when a line has a job that is ready; 0 if it has one now.
+    long readyMicros(boolean isDead) {
+        return isReady(isDead) ? 0 : line(isDead).dueMicros();
+    }
+
+    WorkResult apply(WorkOperation operation) {
+        return switch (operation) {
+            case WorkOperation.Add(List<Element> elements) -> add(elements);
+            case WorkOperation.Receive(boolean isDead, int most) -> receive(line(isDead), most);
+            case WorkOperation.Settle settle -> settle(settle);
+            case WorkOperation.Browse(boolean isDeadOnly, long from, long to) ->
+                browse(isDeadOnly ? deadLetters : jobs, from, Math.min(to, nextId));
+            case WorkOperation.Redrive(long from, long to) -> redrive(from, Math.min(to, nextId));
+            case WorkOperation.Count _ -> new WorkResult.Counts(live.ready.size(),
+                    jobs.size() - inFlight - live.ready.size() - deadLetters.size(), inFlight, deadLetters.size());
+        };
+    }
+
+    private WorkResult add(List<Element> elements) {
+        if (shape.capacity() != WorkShape.UNBOUNDED && elements.size() > shape.capacity() - jobs.size()) {
+            return new WorkResult.Full(true);
+        }
+        for (Element element : elements) {
+            enqueue(nextId++, nowMicros + element.delayMicros(), element.deliveries(),
+                    element.isDead() || element.deliveries() >= shape.maxDeliveries(), element.bytes());
+        }
+        return new WorkResult.Done(elements.size());
+    }
+
+    private WorkResult receive(Line line, int most) {
+        // The operations of one entry can take more than its one advance has made ready.
+        promote(line, most);
+        if (line.ready.isEmpty()) {
+            return new WorkResult.Idle(line.dueMicros(), nowMicros);
+        }
+        lastReceipt++;
+        List<WorkResult.Found> received = new ArrayList<>();
+        for (Job job : firstBatch(line.ready, most)) {
+            int deliveries = job.isDead ? job.deliveries : job.deliveries + 1;
+            hold(job, lastReceipt, deliveries);
+            received.add(new WorkResult.Found(job.id, new Element(0, deliveries, job.isDead, job.bytes)));
+        }
+        return new WorkResult.Received(lastReceipt, received);
+    }
+
+    private static List<Job> firstBatch(Collection<Job> all, int most) {
+        List<Job> batch = new ArrayList<>();
+        long bytes = 0;
+        for (Job job : Iterables.limit(all, most)) {
+            bytes += job.bytes.length;
+            if (bytes > WorkOperation.BATCH_BYTES && !batch.isEmpty()) {
+                break;
+            }
+            batch.add(job);
+        }
+        return batch;
+    }
+
+    private WorkResult settle(WorkOperation.Settle settle) {
+        int count = 0;
+        for (WorkOperation.Receipt receipt : settle.receipts()) {
+            Job job = jobs.get(receipt.id());
+            if (job == null || job.receipt != receipt.number()) {
+                continue;
+            }
+            count++;
+            switch (settle.verdict()) {
+                case ACKNOWLEDGE -> {
+                    jobs.remove(job.id);
+                    unlink(job);
+                }
+                // The delay is for the next attempt, and a job that becomes a dead letter has none.
+                case RELEASE -> enqueue(job.id, nowMicros + (isSpent(job) == job.isDead ? settle.delayMicros() : 0), job.deliveries,
+                        isSpent(job), job.bytes);
+                case RENEW -> hold(job, job.receipt, job.deliveries);
+                case REJECT -> enqueue(job.id, nowMicros, job.deliveries, true, job.bytes);
+                case REDRIVE -> putBack(job);
+            }
+        }
+        return new WorkResult.Done(count);
+    }
+
+    private void putBack(Job job) {
+        enqueue(job.id, nowMicros, 0, false, job.bytes);
+    }
+
+    private WorkResult browse(NavigableMap<Long, Job> source, long from, long end) {
+        List<Job> page = firstBatch(source.subMap(Math.min(from, end), end).values(), WorkOperation.BATCH_MAX);
+        return new WorkResult.Page(page.size(), page.stream().map(job -> new WorkResult.Found(job.id, elementOf(job, nowMicros))).toList(),
+                idAfter(source, page, end), end);
+    }
+
+    private WorkResult redrive(long from, long end) {
+        List<Job> page = Lists.newArrayList(Iterables.limit(deadLetters.subMap(Math.min(from, end), end).values(),
+                WorkOperation.BATCH_MAX));
+        List<Job> free = page.stream().filter(job -> job.receipt == 0).toList();
+        free.forEach(this::putBack);
+        return new WorkResult.Page(free.size(), List.of(), idAfter(deadLetters, page, end), end);
+    }
+
+    private static long idAfter(NavigableMap<Long, Job> source, List<Job> page, long end) {
+        return page.isEmpty() ? end : Objects.requireNonNullElse(source.higherKey(page.getLast().id), end);
+    }
+
+    /// A job that a consumer holds has no delay, so a restore takes it as timed out.
+    private static Element elementOf(Job job, long timeMicros) {
+        return new Element(job.receipt != 0 ? 0 : Math.max(0, job.dueMicros - timeMicros), job.deliveries, job.isDead, job.bytes);
+    }
+
+    @Override
+    public Iterable<byte[]> export() {
+        long wallMicros = nowMicros;
+        return Iterables.transform(List.copyOf(jobs.values()), job -> elementOf(job, wallMicros).toPiece(wallMicros));
+    }
+
+    ObjectType.Snapshot capture() {
+        List<Job> all = List.copyOf(jobs.values());
+        byte[] header = new Encoder().bytes(shape.encode(new Encoder()).toBytes()).i64(nowMicros).i64(nextId).i64(lastReceipt)
+                .i32(all.size()).toBytes();
+        return out -> {
+            out.write(header);
+            for (Job job : all) {
+                out.write(new Encoder().i64(job.id).i64(job.dueMicros).i64(job.receipt).i32(job.deliveries).bool(job.isDead)
+                        .bool(job.isReady).bytes(job.bytes).toBytes());
+            }
+        };
+    }
+
+    static WorkState read(DataInput in) throws IOException {
+        WorkState state = new WorkState(Decoder.read(readBytes(in), WorkShape::decode));
+        state.nowMicros = in.readLong();
+        state.nextId = in.readLong();
+        state.lastReceipt = in.readLong();
+        for (int left = in.readInt(); left > 0; left--) {
+            state.put(new Job(in.readLong(), in.readLong(), in.readLong(), in.readInt(), in.readBoolean(), in.readBoolean(),
+                    readBytes(in)));
+        }
+        return state;
+    }
+
+    private static byte[] readBytes(DataInput in) throws IOException {
+        byte[] bytes = new byte[Objects.checkIndex(in.readInt(), Element.BYTES_MAX + 1)];
+        in.readFully(bytes);
+        return bytes;
+    }
+}

@@ -1,0 +1,21 @@
+package io.leasehold.structures.internal.work;
+
+import io.leasehold.structures.internal.handle.Share;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/// A client's way to the state of a work queue. Thread-safe.
+public interface WorkStore extends Share.Store {
+    /// Runs operations on one queue, and never on a re-created one, where ids and receipts mean other jobs.
+    interface Target {
+        /// Runs an operation once. Unless it `waits`, it fails soon at an unreachable node.
+        WorkResult run(WorkOperation operation, boolean waits);
+    }
+
+    /// Applies `use` to the queue, and again to the next one if it has to be re-created.
+    <T extends @Nullable Object> T apply(Function<Target, T> use);
+
+    /// Completes when a line that was [idle][WorkResult.Idle] may have a job. It does not block.
+    CompletableFuture<?> watch(boolean isDead);
+}
