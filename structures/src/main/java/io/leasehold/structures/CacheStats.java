@@ -1,6 +1,10 @@
 package io.leasehold.structures;
 
+import com.google.common.collect.Maps;
+import io.leasehold.rdma.internal.shared.InternalApi;
+import io.leasehold.structures.internal.map.CacheType;
 import io.leasehold.structures.internal.map.managed.Counts;
+import java.util.Map;
 
 /// The statistics of a [RemoteCache], over all its clients. One-sided reads count once they are reported, after about 20 ms. A partition
 /// that moves or is lost counts from 0 again. Immutable.
@@ -9,6 +13,12 @@ public final class CacheStats {
 
     CacheStats(Counts counts) {
         this.counts = counts;
+    }
+
+    /// What the client's one node holds of each cache, for its metrics.
+    @InternalApi
+    public static Map<String, CacheStats> atNode(Leasehold client) {
+        return Maps.transformValues(CacheType.TYPE.countsAt(client.opener), CacheStats::new);
     }
 
     /// The entries. Those that have expired count until the node has removed them.

@@ -3,6 +3,7 @@ package io.leasehold.structures;
 import com.google.common.collect.ForwardingConcurrentMap;
 import com.google.common.collect.ForwardingQueue;
 import com.google.common.collect.Iterators;
+import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Queue;
@@ -34,6 +35,12 @@ final class CalledSuitesTest {
     @TestFactory
     List<DynamicNode> calledMap() {
         return GuavaSuites.of(RemoteHashMapGuavaTest.suite("called map", map("map", AccessPath.CALLS)));
+    }
+
+    @TestFactory
+    List<DynamicNode> cache() {
+        return GuavaSuites.of(RemoteHashMapGuavaTest.suite("cache", client.cache("cache", Codec.UTF_8, Codec.UTF_8)
+                .nearCache(NearCache.within(Duration.ofHours(1), 100)).open().asMap()));
     }
 
     @TestFactory

@@ -2,8 +2,11 @@ package io.leasehold.structures;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
 import java.time.Duration;
 import java.util.HexFormat;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -44,6 +47,31 @@ final class RecordedStructureCallsTest {
 
     private static String result(String outcome, String previous) {
         return "00" + NO_TIME + outcome + LOCATION + previous;
+    }
+
+    @Test
+    void aCache() {
+        client.cache("recorded", RAW, RAW).maximumSize(7).expireAfterWrite(Duration.ofNanos(1L << 48)).open();
+        MemorySegment root = client.opener.heaps().header(client.session().openHeap("recorded"));
+        assertThat(IntStream.of(0, 208, 216, 224, 232, 240).mapToLong(at -> root.get(ValueLayout.JAVA_LONG_UNALIGNED, at)))
+                .containsExactly(0x4C48_4D41_5000_0006L, 1L, 7L, 0L, 1L << 48, 0L);
+        String query = "01 03" + SERVICE;
+        String zero = "0000000000000000";
+        String one = "0000000000000001";
+        expect("01 01 01" + CODEC + CODEC, "00" + SERVICE);
+        String log = expect(query + "02" + zero + "ffffffffffffffff 01", "00" + PLACE + zero + zero + "01 00000000").substring(2, 18);
+        expect(query + "08" + zero + KEY + "00000000", "01");
+        String token = expect(update("08" + zero + KEY + "00000000"), "00 02" + PLACE).substring(4);
+        expect(update("08" + zero + KEY + "00000000"), "00 03" + token);
+        expect(update("09" + token + KEY + "00000000"), "00 02" + token);
+        expect(update("0a" + token + KEY + "00000001 0a"), "00 02" + token);
+        expect(update("0a" + token + KEY + "00000001 0b"), "00 00" + zero);
+        expect(update("08" + token + KEY + "00000000"), "00 01" + zero + "0a");
+        expect(query + "02" + log + zero + "01", "00" + log + one + zero + "00 00000001 00" + KEY + "00000000 00000001 0a");
+        expect(query + "05 00000001 00000000" + zero, "00");
+        expect(query + "04", "00" + one + "0000000000000040" + one + zero + one + zero + zero);
+        expect(query + "03", "00");
+        expect(update("0d" + zero + KEY + "00000000"), "01");
     }
 
     @Test

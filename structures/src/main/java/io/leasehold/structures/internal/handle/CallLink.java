@@ -5,6 +5,7 @@ import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.OutcomeUnknownException;
+import io.leasehold.lease.internal.resident.Declined;
 import io.leasehold.lease.internal.resident.ResidentCaller;
 import io.leasehold.structures.AccessPath;
 import io.leasehold.structures.internal.memory.Access;
@@ -156,13 +157,15 @@ public final class CallLink {
     /// Comes between two attempts on a required link. A one-sided read reports an outage, a destroy or a refusal as all structures do.
     public void afterDecline(int declines, Deadline deadline) {
         Memory memory = Objects.requireNonNull(route).memory;
+        // A pause of this process or of the node must not use up the last attempt.
+        boolean isOver = deadline.isOver();
         try (Access access = memory.access()) {
             long _ = access.readWordNow(memory.root());
         } catch (StaleAccess _) {
             // The next read has a new lease.
         }
-        if (deadline.isOver()) {
-            throw deadline.conflict("the node keeps declining it", null);
+        if (isOver) {
+            throw deadline.conflict("the node has not run it", new Declined("all " + (declines + 1) + " attempts were declined or lost"));
         }
         memory.backOff(declines, REPEAT_PAUSE_MIN_NANOS, REPEAT_PAUSE_MAX_NANOS);
     }

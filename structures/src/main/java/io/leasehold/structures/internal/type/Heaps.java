@@ -159,7 +159,7 @@ public record Heaps(Opener opener) {
     }
 
     /// The first bytes of a root. Its first word is read first, since a creator writes that last.
-    private MemorySegment header(RemoteHeap heap) {
+    public MemorySegment header(RemoteHeap heap) {
         int bytes = (int) Math.min(heap.rootBytes(), HeapType.HEADER_BYTES);
         LeaseTerms terms = LeaseTerms.PASSING;
         MemorySegment root = MemorySegment.ofArray(new byte[HeapType.HEADER_BYTES]);
