@@ -2,8 +2,10 @@ package io.leasehold.structures;
 
 import com.google.common.base.Preconditions;
 import com.google.common.collect.Lists;
+import com.google.common.collect.Maps;
 import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.OutcomeUnknownException;
+import io.leasehold.rdma.internal.shared.InternalApi;
 import io.leasehold.structures.internal.handle.Share;
 import io.leasehold.structures.internal.memory.BulkChange;
 import io.leasehold.structures.internal.queue.Blocking;
@@ -12,6 +14,7 @@ import io.leasehold.structures.internal.retry.Durations;
 import io.leasehold.structures.internal.value.ArrayCodec;
 import io.leasehold.structures.internal.work.Element;
 import io.leasehold.structures.internal.work.WorkOperation;
+import io.leasehold.structures.internal.work.WorkQueueType;
 import io.leasehold.structures.internal.work.WorkResult;
 import io.leasehold.structures.internal.work.WorkShape;
 import io.leasehold.structures.internal.work.WorkStore;
@@ -21,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
@@ -89,6 +93,12 @@ public final class RemoteWorkQueue<E> implements AutoCloseable {
         WorkStore opened = store.get();
         consumers = Blocking.parking(clock, () -> opened.watch(false), Long.MAX_VALUE);
         deadLetterConsumers = Blocking.parking(clock, () -> opened.watch(true), Long.MAX_VALUE);
+    }
+
+    /// The counts of the unreplicated queues at the client's one node, and of those in the groups that it leads, for its metrics.
+    @InternalApi
+    public static Map<String, Counts> countsAtNode(Leasehold client, Set<Integer> groups) {
+        return Maps.transformValues(WorkQueueType.TYPE.countsAt(client.opener, groups), Counts::new);
     }
 
     /// The name under which the queue was opened.

@@ -52,9 +52,14 @@ final class Client {
         return client.describe(name).orElseThrow(() -> NoSuchNameException.of("there is no structure '" + name + "'", null));
     }
 
+    static boolean isCache(StructureInfo found) {
+        return found.type().equals("cache");
+    }
+
+    /// A cache counts as a map.
     static StructureInfo requireKind(StructureInfo found, StructureInfo.Kind... kinds) {
-        Preconditions.checkArgument(List.of(kinds).contains(found.kind()), "this command is for a %s, and not for the %s",
-                Joiner.on(" or ").join(kinds), found);
+        Preconditions.checkArgument(List.of(kinds).contains(isCache(found) ? StructureInfo.Kind.MAP : found.kind()),
+                "this command is for a %s, and not for the %s", Joiner.on(" or ").join(kinds), found);
         return found;
     }
 

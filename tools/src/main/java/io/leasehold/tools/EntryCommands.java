@@ -34,7 +34,8 @@ final class EntryCommands {
             List<String> codecs = Client.requireKind(info, Kind.MAP).codecs();
             Notation keys = new Notation(codecs.getFirst());
             Notation values = new Notation(codecs.getLast());
-            return new OpenMap(client.map(info.name(), keys.raw(), values.raw()).open(), keys, values);
+            return new OpenMap(Client.isCache(info) ? client.cache(info.name(), keys.raw(), values.raw()).failIfLost().open().asMap()
+                    : client.map(info.name(), keys.raw(), values.raw()).open(), keys, values);
         }
     }
 
@@ -74,14 +75,19 @@ final class EntryCommands {
             @Option(names = "--value-codec", paramLabel = "CODEC", defaultValue = "utf-8", description = "likewise") String valueCodec,
             @Option(names = "--replicas", paramLabel = "N", description = REPLICAS) int replicas) throws IOException, InterruptedException {
         return io.run(client -> {
-            Optional<List<String>> stored = client.describe(name).map(info -> Client.requireKind(info, Kind.MAP).codecs());
+            Optional<StructureInfo> found = client.describe(name);
+            Optional<List<String>> stored = found.map(info -> Client.requireKind(info, Kind.MAP).codecs());
             Notation keys = stored.map(codecs -> new Notation(codecs.getFirst())).orElseGet(() -> Notation.ofNew(keyCodec));
             Notation values = stored.map(codecs -> new Notation(codecs.getLast())).orElseGet(() -> Notation.ofNew(valueCodec));
             // Wrong input must not leave a new map behind.
             byte[] keyBytes = keys.parse(key);
             byte[] valueBytes = values.parse(value);
-            MapBuilder<byte[], byte[]> map = client.map(name, keys.raw(), values.raw()).timeToLive(ttl);
-            (replicas == 0 ? map : map.replicas(replicas)).open().set(keyBytes, valueBytes);
+            if (replicas == 0 && found.filter(Client::isCache).isPresent()) {
+                OpenMap.of(client, found.get()).map.set(keyBytes, valueBytes, ttl);
+            } else {
+                MapBuilder<byte[], byte[]> map = client.map(name, keys.raw(), values.raw()).timeToLive(ttl);
+                (replicas == 0 ? map : map.replicas(replicas)).open().set(keyBytes, valueBytes);
+            }
             io.printAfterChange(Map.of("stored", true), 0);
             return ExitStatus.OK;
         });

@@ -129,6 +129,23 @@ final class DumpCommandsTest {
     }
 
     @Test
+    void aCacheKeepsItsSettings_andAMapItsEvents() {
+        var builder = client.cache("cache", Codec.UTF_8, Codec.UTF_8).maximumSize(5).expireAfterWrite(HOUR).expireAfterAccess(HOUR);
+        builder.open().close();
+        client.map("map", Codec.INT, Codec.INT).events().open().put(1, 2);
+        shell.ok("put", "cache", "key", "value");
+        shell.ok("dump", directory.resolve("all"));
+        client.list().forEach(client::destroy);
+
+        shell.ok("restore", directory.resolve("all"));
+
+        assertThat(shell.ok("get", "cache", "key")).isEqualTo("value");
+        assertThat(shell.ok("info", "cache")).contains("type: cache", "maximumSize: 5", "size: 1", "hits: 1");
+        assertThat(builder.open().get("key")).isEqualTo("value");
+        assertThat(client.map("map", Codec.INT, Codec.INT).events().open()).containsEntry(1, 2);
+    }
+
+    @Test
     void formatOneIsRead() throws IOException {
         Path file = Files.write(directory.resolve("recorded"), recorded());
         assertThat(shell.ok("restore", "--json", file)).isEqualTo("{\"structures\":4,\"items\":7,\"expired\":1}");

@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.abort;
 
+import io.leasehold.structures.Codec;
+import io.leasehold.structures.Leasehold;
 import io.leasehold.testkit.Await;
 import io.leasehold.testsupport.Certificates;
 import io.leasehold.testsupport.Jvm;
@@ -75,6 +77,13 @@ final class NodeCommandTest {
     void itServesHttpOnLoopback_untilSigterm() throws Exception {
         try (Shell.Node node = Shell.Node.start("--http", 0)) {
             new Shell(node.address()).ok("put", "<b>x</b>", "key", "secret");
+            try (Leasehold client = Leasehold.connect(node.address().toString())) {
+                assertThat(client.cache("a \"cache\"", Codec.INT, Codec.INT).open().get(1, key -> key)).isOne();
+                client.workQueue("jobs", Codec.INT).open().add(1);
+            }
+
+            assertThat(get(node, "/metrics")).contains("leasehold_cache_misses_total{cache=\"a \\\"cache\\\"\",node=\"0\"} 1",
+                    "leasehold_work_queue_jobs{node=\"0\",queue=\"jobs\",state=\"ready\"} 1");
             assertThat(node.http()).startsWith("http://127.0.0.1:");
             assertThat(get(node, "/health")).startsWith("HTTP/1.1 200").endsWith("ok\n");
             assertThat(get(node, "/metrics")).containsPattern("(?m)^leasehold_\\w+_bytes\\S* [1-9]");
@@ -97,6 +106,10 @@ final class NodeCommandTest {
             Await.until(LONG, "it is healthy", () -> get(node, "/health").endsWith("ok\n"));
             assertThat(get(node, "/metrics")).contains("leasehold_node_sync_seconds", "leasehold_node_unapplied_entries",
                     "leasehold_node_damaged_files{node=\"0\"} 0");
+            try (Leasehold client = Leasehold.connect(node.address().toString())) {
+                client.workQueue("jobs", Codec.INT).replicas(1).open().add(1, Duration.ofDays(1));
+            }
+            Await.until(LONG, "it counts the job", () -> get(node, "/metrics").contains("queue=\"jobs\",state=\"delayed\"} 1"));
             program("", "mkfifo", directory.resolve("pipe").toString());
             Files.move(directory.resolve("pipe"), data.resolve("watermarks/0"), StandardCopyOption.ATOMIC_MOVE);
             Await.until(LONG, "it tells", () -> get(node, "/health").matches("(?s)HTTP/1.1 503.*a sync of the disk has taken more.*"));

@@ -25,9 +25,9 @@ import java.util.TreeMap;
 /// gap       = 4:u8 name:bytes detail:bytes
 /// ```
 ///
-/// The kinds are map 1 and sorted map 5, with two codecs; queue 2 and work queue 7, with one; counter 3 and memory 4, with none; and
-/// object 6, with the names of its type and of two codecs. An entry may come twice.
-/// Format 1 has no objects, gaps, options or count of them.
+/// The kinds are map 1, sorted map 5 and cache 8, with two codecs; queue 2 and work queue 7, with one; counter 3 and memory 4, with none;
+/// and object 6, with the names of its type and of two codecs. An entry may come twice. Format 1 has no objects, gaps, options or count of
+/// them.
 public final class DumpWriter {
     static final String MAGIC = "LHDUMP";
     static final int VERSION = 2;

@@ -111,7 +111,7 @@ public final class Restorer {
     }
 
     private int replicasOf(Item.Structure structure) {
-        return ofArenas.contains(structure) ? 0 : replicas.orElse(structure.replicas());
+        return ofArenas.contains(structure) || !structure.contents().allowsReplica() ? 0 : replicas.orElse(structure.replicas());
     }
 
     private void check(List<Item.Structure> structures, Set<String> incomplete) {

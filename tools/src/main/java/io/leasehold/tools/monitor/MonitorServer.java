@@ -47,6 +47,7 @@ public final class MonitorServer implements NodeMonitor {
 
     private final HttpServer server;
     private final NodeView view;
+    private final StructureMeters structures;
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
     private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     private final Map<MultiGauge, ToLongFunction<Members.Replica>> replicaGauges = new LinkedHashMap<>();
@@ -81,6 +82,7 @@ public final class MonitorServer implements NodeMonitor {
     private MonitorServer(HttpServer server, NodeView view) {
         this.server = server;
         this.view = view;
+        structures = new StructureMeters(registry, view.node().number());
     }
 
     private MonitorServer start() {
@@ -125,6 +127,7 @@ public final class MonitorServer implements NodeMonitor {
         replicaGauges.forEach((gauge, value) -> gauge.register(replicas.stream().<MultiGauge.Row<?>>map(
                 replica -> MultiGauge.Row.of(Tags.of("group", String.valueOf(replica.group())), value.applyAsLong(replica))).toList(),
                         true));
+        structures.show(view.caches().items(), view.workQueues().items());
         return registry.scrape();
     }
 

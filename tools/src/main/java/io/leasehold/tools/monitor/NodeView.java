@@ -6,14 +6,18 @@ import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NodeReport;
 import io.leasehold.rdma.Tls;
+import io.leasehold.structures.CacheStats;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.Members;
+import io.leasehold.structures.RemoteWorkQueue;
 import io.leasehold.structures.StructureInfo;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
@@ -34,6 +38,8 @@ final class NodeView implements AutoCloseable {
     private final InstantSource clock;
     private final Supplier<Result<Members.Member>> members;
     private final Supplier<Result<StructureInfo>> structures;
+    private final Supplier<Result<Map.Entry<String, CacheStats>>> caches;
+    private final Supplier<Result<Map.Entry<String, RemoteWorkQueue.Counts>>> workQueues;
     private final Supplier<Result<Members.Health>> health;
     private final ScheduledExecutorService sampler =
             Executors.newSingleThreadScheduledExecutor(Thread.ofPlatform().daemon().name("leasehold-monitor").factory());
@@ -62,6 +68,9 @@ final class NodeView implements AutoCloseable {
         this.clock = clock;
         members = Suppliers.memoizeWithExpiration(() -> Result.of(() -> isDurable() ? client.members().list() : List.of()), FRESH);
         structures = Suppliers.memoizeWithExpiration(() -> Result.of(client::list), FRESH);
+        caches = Suppliers.memoizeWithExpiration(() -> Result.of(() -> List.copyOf(CacheStats.atNode(client).entrySet())), FRESH);
+        workQueues = Suppliers.memoizeWithExpiration(
+                () -> Result.of(() -> List.copyOf(RemoteWorkQueue.countsAtNode(client, ledGroups()).entrySet())), FRESH);
         health = Suppliers.memoizeWithExpiration(
                 () -> Result.of(() -> isDurable() ? client.members().health(node.number()).stream().toList() : List.of()), FRESH);
     }
@@ -100,6 +109,19 @@ final class NodeView implements AutoCloseable {
 
     Result<StructureInfo> structures() {
         return structures.get();
+    }
+
+    Result<Map.Entry<String, CacheStats>> caches() {
+        return caches.get();
+    }
+
+    Result<Map.Entry<String, RemoteWorkQueue.Counts>> workQueues() {
+        return workQueues.get();
+    }
+
+    private Set<Integer> ledGroups() {
+        return ownReplicas().stream().filter(replica -> replica.group() > 0 && replica.leader() == node.number())
+                .map(Members.Replica::group).collect(Collectors.toSet());
     }
 
     /// Empty if the node is not durable, or does not say.

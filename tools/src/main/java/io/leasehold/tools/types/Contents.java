@@ -33,6 +33,10 @@ public interface Contents {
         return false;
     }
 
+    default boolean allowsReplica() {
+        return true;
+    }
+
     default boolean allowsCapacity(long capacity) {
         return capacity >= 0;
     }

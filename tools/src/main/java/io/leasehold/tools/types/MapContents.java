@@ -1,5 +1,6 @@
 package io.leasehold.tools.types;
 
+import com.google.common.collect.ImmutableMap;
 import com.google.common.math.IntMath;
 import io.leasehold.structures.Backups;
 import io.leasehold.structures.Leasehold;
@@ -15,6 +16,7 @@ import java.util.function.Consumer;
 /// The entries of a hash map, with their times to live.
 final class MapContents implements Contents {
     private static final int DEPTH_MAX = 20;
+    private static final String EVENTS = "events";
 
     @Override
     public String type() {
@@ -28,14 +30,19 @@ final class MapContents implements Contents {
 
     @Override
     public Map<String, Long> size(Leasehold client, Item.Structure structure) {
-        return Map.of("size", builder(client, structure).open().mappingCount());
+        long size = builder(client, structure).open().mappingCount();
+        return structure.options().containsKey(EVENTS) ? ImmutableMap.of(EVENTS, 1L, "size", size) : Map.of("size", size);
     }
 
     @Override
     public void dump(Job job, Item.Structure structure, Consumer<Item> out) {
         // It reads each entry once, and must not do a janitor's work.
         MapOptions scanning = MapOptions.defaults().withLocationCacheEntries(0).withJanitorPause(Duration.ZERO);
-        try (RemoteHashMap<byte[], byte[]> map = builder(job.client(), structure).options(scanning).open()) {
+        dump(job, builder(job.client(), structure).options(scanning).open(), out);
+    }
+
+    static void dump(Job job, RemoteHashMap<byte[], byte[]> map, Consumer<Item> out) {
+        try (map) {
             map.scan().forEach(entry -> out.accept(new Item.Entry(entry.key(), entry.value(),
                     entry.timeToLive().isZero() ? 0 : job.clock().millis() + entry.timeToLive().toMillis())));
         }
@@ -67,7 +74,10 @@ final class MapContents implements Contents {
                 options = options.withMaxDepth(Math.min(depth, DEPTH_MAX));
             }
         }
-        RemoteHashMap<byte[], byte[]> map = builder.options(options).timeout(LOAD_TIMEOUT).open();
+        return target(job, builder.options(options).timeout(LOAD_TIMEOUT).open());
+    }
+
+    static Target target(Job job, RemoteHashMap<byte[], byte[]> map) {
         return new Target(items -> {
             MapBatch<byte[], byte[]> sets = map.batch();
             for (Item item : items) {
@@ -86,6 +96,7 @@ final class MapContents implements Contents {
     }
 
     private static MapBuilder<byte[], byte[]> builder(Leasehold client, Item.Structure structure) {
-        return client.map(structure.name(), structure.codec(0), structure.codec(1));
+        MapBuilder<byte[], byte[]> builder = client.map(structure.name(), structure.codec(0), structure.codec(1));
+        return structure.options().containsKey(EVENTS) ? builder.events() : builder;
     }
 }

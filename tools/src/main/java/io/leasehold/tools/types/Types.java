@@ -16,7 +16,7 @@ public final class Types {
     /// By their codes in a dump, from 1.
     public static final List<Contents> ALL =
             List.of(new MapContents(), new QueueContents(), new CounterContents(), MEMORY, new SortedMapContents(), new ObjectContents(),
-                    new WorkQueueContents());
+                    new WorkQueueContents(), new CacheContents());
 
     private Types() {
     }
@@ -35,7 +35,7 @@ public final class Types {
     /// As [#of(StructureInfo)], for a name in a catalogue.
     public static Optional<Item.Structure> of(Structure structure) {
         Spec spec = structure.spec();
-        if (spec.isWorkQueue()) {
+        if (spec.isWorkQueue() || spec.hasEvents()) {
             return of(Backups.describe(structure));
         }
         return of(spec.kind()).map(contents -> new Item.Structure(contents, spec.name(), spec.codecs(), spec.capacity(),

@@ -1,17 +1,9 @@
 package io.leasehold.structures.internal.map;
 
-import io.leasehold.lease.AccessPolicy;
-import io.leasehold.lease.NameEntry;
-import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.RemoteHeap;
-import io.leasehold.lease.Session;
-import io.leasehold.lease.internal.names.ReservedNames;
 import io.leasehold.structures.AccessPath;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.MapOptions;
-import io.leasehold.structures.Protection;
-import io.leasehold.structures.internal.handle.Handle;
-import io.leasehold.structures.internal.handle.Origin;
 import io.leasehold.structures.internal.handle.Share;
 import io.leasehold.structures.internal.map.layout.MapRoot;
 import io.leasehold.structures.internal.map.layout.MapTraits;
@@ -19,14 +11,12 @@ import io.leasehold.structures.internal.map.managed.Counts;
 import io.leasehold.structures.internal.map.state.MapCodecs;
 import io.leasehold.structures.internal.map.state.MapContext;
 import io.leasehold.structures.internal.memory.LittleEndian;
-import io.leasehold.structures.internal.retry.TimeLimit;
 import io.leasehold.structures.internal.type.Description;
 import io.leasehold.structures.internal.type.HandleSettings;
 import io.leasehold.structures.internal.type.HeapType;
 import io.leasehold.structures.internal.type.Heaps;
 import io.leasehold.structures.internal.type.Opener;
 import java.lang.foreign.MemorySegment;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -47,35 +37,21 @@ public record CacheType(String name, Root root) implements HeapType {
 
     /// The statistics of the caches at one node, with the partitions of each added up. It creates nothing.
     public Map<String, Counts> countsAt(Opener node) {
-        Session now = node.session().successor(Duration.ZERO);
         Map<String, Counts> all = new TreeMap<>();
-        for (NameEntry entry : now.names()) {
-            try {
-                if (entry.kind() == AccessPolicy.Kind.HEAP && !ReservedNames.isInternal(entry.name())) {
-                    String cache = ReservedNames.ownerOf(entry.name()).map(ReservedNames::withoutSuffixes).orElse(entry.name());
-                    countsOf(node.heaps(), now.openHeap(entry.name())).ifPresent(counts -> all.merge(cache, counts, Counts::plus));
-                }
-            } catch (NoSuchNameException | IllegalArgumentException _) {
-                // It was destroyed meanwhile, or is damaged.
-            }
-        }
+        node.heaps().forEachOf(this, (cache, heap) ->
+                countsOf(node.heaps(), heap).ifPresent(counts -> all.merge(cache, counts, Counts::plus)));
         return all;
     }
 
     private Optional<Counts> countsOf(Heaps heaps, RemoteHeap heap) {
         MemorySegment header = heaps.header(heap);
-        if (header.get(LittleEndian.LONG, 0) != MapRoot.MANAGED_MAGIC || !MapTraits.read(header).isCache()) {
+        if (header.get(LittleEndian.LONG, 0) != MapRoot.MANAGED_MAGIC) {
             return Optional.empty();
         }
         List<String> codecs = MapRoot.codecNames(header);
-        Origin origin = new Origin(heaps.opener().session(), heap, Protection.STRUCTURE, root.terms(), heaps.opener().pacing());
-        Handle<MapEngine<byte[], byte[]>> handle = Handle.open(heap.name(), origin, TimeLimit.DEFAULT, memory -> MapEngine.of(
-                MapContext.open(heap.name(), memory, MapOptions.defaults(), Codec.raw(codecs.getFirst()), Codec.raw(codecs.getLast()))));
-        try {
-            return Optional.of(handle.call(false, map -> map.managedCalls().counts()));
-        } finally {
-            handle.close();
-        }
+        return Optional.of(heaps.once(this, heap, memory -> MapEngine.of(
+                MapContext.open(heap.name(), memory, MapOptions.defaults(), Codec.raw(codecs.getFirst()), Codec.raw(codecs.getLast()))),
+                map -> map.managedCalls().counts()));
     }
 
     @Override

@@ -1,11 +1,13 @@
 package io.leasehold.structures.internal.type;
 
 import io.leasehold.lease.AccessDeniedException;
+import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.Lease;
 import io.leasehold.lease.LeaseConflictException;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.LeaseExpiredException;
+import io.leasehold.lease.NameEntry;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.NodeRestartedException;
 import io.leasehold.lease.RemoteHeap;
@@ -27,10 +29,12 @@ import io.leasehold.structures.internal.retry.RetryBudget;
 import io.leasehold.structures.internal.retry.TimeLimit;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CancellationException;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
 
@@ -146,6 +150,34 @@ public record Heaps(Opener opener) {
                     .map(type -> type.describe(name, header));
         } catch (IllegalArgumentException _) {
             return Optional.empty();
+        }
+    }
+
+    /// Passes on the finished heaps of a kind at one node, also parts of a cluster's structures, with the names that programs use.
+    public void forEachOf(HeapType type, BiConsumer<String, RemoteHeap> action) {
+        Session now = opener.session().successor(Duration.ZERO);
+        for (NameEntry entry : now.names()) {
+            try {
+                if (entry.kind() == AccessPolicy.Kind.HEAP && !ReservedNames.isInternal(entry.name())) {
+                    RemoteHeap heap = now.openHeap(entry.name());
+                    if (type.claims(header(heap), 0)) {
+                        action.accept(ReservedNames.withoutSuffixes(entry.name()), heap);
+                    }
+                }
+            } catch (NoSuchNameException | IllegalArgumentException _) {
+                // It was destroyed meanwhile, or is damaged.
+            }
+        }
+    }
+
+    /// Applies one step to the structure in a heap. Unlike opening its name, that cannot create one.
+    public <E extends Engine<E>, T> T once(HeapType type, RemoteHeap heap, Function<Memory, E> engine, Function<E, T> step) {
+        Origin origin = new Origin(opener.session(), heap, Protection.STRUCTURE, type.root().terms(), opener.pacing());
+        Handle<E> handle = Handle.open(heap.name(), origin, TimeLimit.DEFAULT, engine);
+        try {
+            return handle.call(false, step);
+        } finally {
+            handle.close();
         }
     }
 

@@ -45,7 +45,7 @@ record WorkEngine(HeapMemory memory, CallLink link, String what, Map<Boolean, Id
         return new WorkEngine((HeapMemory) other, link.on(home(other)), what, idle);
     }
 
-    private WorkResult run(WorkOperation operation) {
+    WorkResult run(WorkOperation operation) {
         byte[] bytes = operation.encode();
         boolean isUpdate = !operation.isQuery();
         WorkResult result = Decoder.read(link.insist(what, CallLink.newRequest(isUpdate, bytes.length).put(bytes), isUpdate),

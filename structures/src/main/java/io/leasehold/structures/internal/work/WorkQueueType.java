@@ -10,6 +10,7 @@ import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.memory.leased.LeaseTerms;
 import io.leasehold.structures.internal.replicated.ObjectStore;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
+import io.leasehold.structures.internal.retry.TimeLimit;
 import io.leasehold.structures.internal.type.Description;
 import io.leasehold.structures.internal.type.HandleSettings;
 import io.leasehold.structures.internal.type.HeapType;
@@ -17,10 +18,13 @@ import io.leasehold.structures.internal.type.Heaps;
 import io.leasehold.structures.internal.type.Opener;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 
@@ -28,6 +32,8 @@ import java.util.function.Function;
 public record WorkQueueType(String name, Root root) implements HeapType {
     public static final WorkQueueType TYPE =
             new WorkQueueType("work-queue", new Root(WorkRoot.FORMAT, Range.singleton((long) WorkRoot.BYTES), LeaseTerms.DEFAULT));
+    /// A sick node must still serve its other metrics.
+    private static final TimeLimit COUNT_LIMIT = TimeLimit.fixed(Duration.ofSeconds(1));
 
     public Share<WorkStore> open(Opener opener, String queue, WorkShape.Wanted wanted, HandleSettings settings) {
         String what = "an operation on work queue '" + queue + "'";
@@ -45,6 +51,19 @@ public record WorkQueueType(String name, Root root) implements HeapType {
             // Queries go through the log, so that they see what has fallen due.
             return new ReplicatedWork(new ObjectStore(client, found, false), what);
         }, new Heaps.Use<>(Protection.STRUCTURE, _ -> newRootBytes(), engines, WorkEngine.Store::new));
+    }
+
+    /// Counts the jobs of the unreplicated queues at one node, and of the replicated ones in these groups.
+    public Map<String, WorkResult.Counts> countsAt(Opener node, Set<Integer> groups) {
+        String what = "counting jobs";
+        Map<String, WorkResult.Counts> all = new TreeMap<>();
+        node.heaps().forEachOf(this, (queue, heap) -> all.put(queue, (WorkResult.Counts) node.heaps().once(this, heap,
+                memory -> WorkEngine.of(memory, what, TimeLimit.DEFAULT), engine -> engine.run(new WorkOperation.Count()))));
+        node.replication(COUNT_LIMIT).filter(_ -> !groups.isEmpty()).ifPresent(catalogue -> catalogue.list().stream()
+                .filter(found -> recognise(found.spec()).isPresent() && groups.contains(found.places().getFirst().group()))
+                .forEach(found -> all.put(found.spec().name(), (WorkResult.Counts) new ReplicatedWork(
+                        new ObjectStore(catalogue.client(), found, true), what).run(new WorkOperation.Count(), true))));
+        return all;
     }
 
     @Override

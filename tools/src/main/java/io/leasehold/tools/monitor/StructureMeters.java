@@ -1,0 +1,56 @@
+package io.leasehold.tools.monitor;
+
+import com.google.common.collect.ImmutableMap;
+import io.leasehold.structures.CacheStats;
+import io.leasehold.structures.RemoteWorkQueue;
+import io.micrometer.core.instrument.FunctionCounter;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.Meter;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Tags;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.function.ToDoubleFunction;
+
+/// The meters of the caches and work queues at one node, which come and go with those. Not thread-safe.
+final class StructureMeters {
+    private final MeterRegistry registry;
+    private final int node;
+    private final List<Meter> meters = new ArrayList<>();
+    /// A meter refers to its object weakly.
+    private Map<String, CacheStats> shown = Map.of();
+
+    StructureMeters(MeterRegistry registry, int node) {
+        this.registry = registry;
+        this.node = node;
+    }
+
+    void show(List<Map.Entry<String, CacheStats>> caches, List<Map.Entry<String, RemoteWorkQueue.Counts>> queues) {
+        meters.forEach(registry::remove);
+        meters.clear();
+        shown = ImmutableMap.copyOf(caches);
+        shown.forEach((name, stats) -> {
+            Tags tags = Tags.of("node", String.valueOf(node), "cache", name);
+            gauge("entries", "the entries at this node", stats, tags, CacheStats::size);
+            gauge("stored.bytes", "what those entries take", stats, tags, CacheStats::bytes);
+            counter("hits", "reads that have found a value", stats, tags, CacheStats::hits);
+            counter("misses", "reads that have found none", stats, tags, CacheStats::misses);
+            counter("loads", "how often a loader has begun", stats, tags, CacheStats::loads);
+            counter("evictions", "entries that were removed to make room", stats, tags, CacheStats::evictions);
+            counter("expirations", "entries that were removed because they had expired", stats, tags, CacheStats::expirations);
+        });
+        ImmutableMap.copyOf(queues).forEach((name, jobs) -> Map.of("ready", jobs.ready(), "delayed", jobs.delayed(), "in_flight",
+                jobs.inFlight(), "dead", jobs.deadLetters()).forEach((state, count) -> meters.add(
+                        Gauge.builder("leasehold.work.queue.jobs", () -> count).description("the jobs in each state")
+                                .tags("node", String.valueOf(node), "queue", name, "state", state).register(registry))));
+    }
+
+    private void gauge(String name, String description, CacheStats stats, Tags tags, ToDoubleFunction<CacheStats> value) {
+        meters.add(Gauge.builder("leasehold.cache." + name, stats, value).description(description).tags(tags).register(registry));
+    }
+
+    private void counter(String name, String description, CacheStats stats, Tags tags, ToDoubleFunction<CacheStats> value) {
+        meters.add(FunctionCounter.builder("leasehold.cache." + name, stats, value).description(description).tags(tags).register(registry));
+    }
+}
