@@ -1,6 +1,7 @@
 package io.leasehold.benchmarks;
 
 import io.leasehold.benchmarks.command.ArenaCommand;
+import io.leasehold.benchmarks.command.CacheCommand;
 import io.leasehold.benchmarks.command.EverydayCommand;
 import io.leasehold.benchmarks.command.FootprintCommand;
 import io.leasehold.benchmarks.command.ObjectsCommand;
@@ -20,7 +21,7 @@ import picocli.CommandLine.Command;
 @Command(name = "bin/leasehold bench", mixinStandardHelpOptions = true,
         subcommands = {StructuresCommand.class, PeersCommand.class, ProtectionCommand.class, RecoveryCommand.class, ScalingCommand.class,
                 FootprintCommand.class, EverydayCommand.class, ReplicationCommand.class, YcsbCommand.class, PiecesCommand.class,
-                ObjectsCommand.class, ArenaCommand.class},
+                ObjectsCommand.class, ArenaCommand.class, CacheCommand.class},
         description = "Measures Leasehold. The software fabric's figures say nothing about RDMA hardware, and only ratios within one run "
                 + "mean something.",
         exitCodeListHeading = "Exit status:%n",
