@@ -156,7 +156,9 @@ final class Driver {
     private boolean read(int key) throws InterruptedException {
         KeyLedger.Read read = ledger.keys().get(key).beginRead();
         Response response = process.call(thread, Verb.GET, key);
-        report("key " + key, read.end(response));
+        // A miss of the cache tells as little about the key's version as a read without a response.
+        boolean isMiss = Operations.mayBeEvicted(key) && response.isAcknowledged() && response.result().isEmpty();
+        report("key " + key, read.end(isMiss ? new Response(Response.Outcome.UNKNOWN, "") : response));
         return response.isAcknowledged();
     }
 

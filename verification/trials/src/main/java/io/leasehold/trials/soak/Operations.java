@@ -1,11 +1,16 @@
 package io.leasehold.trials.soak;
 
+import com.google.common.base.Preconditions;
 import io.leasehold.structures.AccessPath;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.Delivery;
+import io.leasehold.structures.Job;
 import io.leasehold.structures.Leasehold;
+import io.leasehold.structures.MapBuilder;
+import io.leasehold.structures.RemoteCache;
 import io.leasehold.structures.RemoteHashMap;
 import io.leasehold.structures.RemoteQueue;
+import io.leasehold.structures.RemoteWorkQueue;
 import io.leasehold.trials.Paths;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -13,7 +18,8 @@ import java.util.List;
 import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicReferenceArray;
-import java.util.stream.IntStream;
+import java.util.function.BooleanSupplier;
+import java.util.function.IntFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -21,7 +27,10 @@ import org.jspecify.annotations.Nullable;
 final class Operations {
     /// How long a received element stays hidden from other consumers.
     static final Duration VISIBILITY = Duration.ofSeconds(3);
-    private static final int MAPS = 2;
+    /// Two plain ones, one with events, and a cache.
+    private static final int MAPS = 4;
+    private static final int CACHE_BYTES = 512 << 10;
+    private static final Duration JOB_DELAY = Duration.ofMillis(50);
     private static final long QUEUE_OWNER = -1;
     private static final int LOSS_PERIOD = 10;
     private static final OptionalLong NOTHING = OptionalLong.empty();
@@ -29,18 +38,29 @@ final class Operations {
     private final List<RemoteHashMap<Long, byte[]>> maps;
     private final RemoteHashMap<Long, byte[]> counters;
     private final RemoteQueue<byte[]> queue;
+    private final RemoteWorkQueue<byte[]> work;
+    private final RemoteCache<Long, byte[]> cache;
+    private final EventCheck events = new EventCheck();
     private final ShortLivedStructures shortLived;
     private final boolean losesWrites;
-    private final AtomicReferenceArray<@Nullable Delivery<byte[]>> received = new AtomicReferenceArray<>(Plan.THREADS);
+    private final AtomicReferenceArray<@Nullable BooleanSupplier> received = new AtomicReferenceArray<>(Plan.THREADS);
 
     /// @param losesWrites injects a fault: the client acknowledges some writes that it has not made
     Operations(Leasehold client, boolean losesWrites) {
         this.losesWrites = losesWrites;
         AccessPath path = Paths.ofThisProcess();
-        maps = IntStream.range(0, MAPS).mapToObj(map -> client.map("values-" + map, Codec.LONG, Codec.BYTES).path(path).open()).toList();
+        cache = client.cache("cache", Codec.LONG, Codec.BYTES).maximumBytes(CACHE_BYTES).failIfLost().path(path).open();
+        IntFunction<MapBuilder<Long, byte[]>> values = map -> client.map("values-" + map, Codec.LONG, Codec.BYTES).path(path);
+        maps = List.of(values.apply(0).open(), values.apply(1).open(), values.apply(2).events().open(), cache.asMap());
         counters = client.map("counters", Codec.LONG, Codec.BYTES).path(path).open();
         queue = client.queue("jobs", Codec.BYTES).acknowledged(VISIBILITY).path(path).open();
+        work = client.workQueue("work", Codec.BYTES).visibility(VISIBILITY).maxDeliveries(Integer.MAX_VALUE).open();
         shortLived = new ShortLivedStructures(client);
+        maps.subList(2, MAPS).forEach(events::follow);
+    }
+
+    static boolean mayBeEvicted(long key) {
+        return key % MAPS == MAPS - 1;
     }
 
     OptionalLong run(int thread, Verb verb, long[] arguments) throws InterruptedException {
@@ -49,9 +69,9 @@ final class Operations {
             case DELETE -> nothing(() -> mapOf(arguments[0]).delete(arguments[0]));
             case GET -> get(arguments[0]);
             case INCREMENT -> OptionalLong.of(increment(arguments[0], (int) arguments[1]));
-            case PUT -> nothing(() -> queue.add(Payload.of(QUEUE_OWNER, arguments[0], (int) arguments[1])));
+            case PUT -> nothing(() -> put(arguments[0], (int) arguments[1]));
             case RECEIVE -> receive(thread);
-            case ACKNOWLEDGE -> OptionalLong.of(Objects.requireNonNull(received.getAndSet(thread, null)).acknowledge() ? 1 : 0);
+            case ACKNOWLEDGE -> OptionalLong.of(Objects.requireNonNull(received.getAndSet(thread, null)).getAsBoolean() ? 1 : 0);
             case CYCLE -> nothing(() -> shortLived.cycle(arguments[0], (int) arguments[1], (int) arguments[2]));
             case DESTROY -> nothing(() -> shortLived.destroyIfPresent(arguments[0]));
             case REMOVE_COUNTERS -> OptionalLong.of(removeCounters());
@@ -74,6 +94,8 @@ final class Operations {
     }
 
     private OptionalLong get(long key) {
+        events.requireInOrder();
+        Preconditions.checkState(!mayBeEvicted(key) || cache.stats().bytes() <= CACHE_BYTES, "the cache exceeds its bound");
         byte[] value = mapOf(key).get(key);
         return value == null ? NOTHING : OptionalLong.of(Payload.version(key, value));
     }
@@ -92,10 +114,23 @@ final class Operations {
         return sum.array();
     }
 
+    private void put(long element, int bytes) {
+        if (element % 2 == 0) {
+            queue.add(Payload.of(QUEUE_OWNER, element, bytes));
+        } else {
+            work.add(Payload.of(QUEUE_OWNER, element, bytes), JOB_DELAY);
+        }
+    }
+
     private OptionalLong receive(int thread) throws InterruptedException {
+        Job<byte[]> job = work.receive(Duration.ZERO);
+        if (job != null) {
+            received.set(thread, job::acknowledge);
+            return OptionalLong.of(Payload.version(QUEUE_OWNER, job.value()));
+        }
         // Long enough to end up waiting at the node.
         Delivery<byte[]> delivery = queue.receive(Duration.ofMillis(20));
-        received.set(thread, delivery);
+        received.set(thread, delivery == null ? null : delivery::acknowledge);
         return delivery == null ? NOTHING : OptionalLong.of(Payload.version(QUEUE_OWNER, delivery.value()));
     }
 
