@@ -28,7 +28,8 @@ import org.jspecify.annotations.Nullable;
 
 /// The way to one partition of a map, wherever it is. It waits while the partition moves. Thread-safe.
 final class Partition<K, V> implements Calls<MapEngine<K, V>> {
-    /// For so long after it has found the partition's node down, it does not ask the others again whether the partition has moved.
+    /// For so long after it has found the partition's node down, it does not ask the others again whether the partition has moved. A new
+    /// session at that node ends the pause.
     private static final long LOOK_NANOS = 100_000_000;
 
     private final Shared shared;
@@ -42,6 +43,7 @@ final class Partition<K, V> implements Calls<MapEngine<K, V>> {
     // The lock guards these.
     private @Nullable LeaseException outage;
     private long lookedNanos;
+    private boolean wasConnected;
     private boolean isClosed;
 
     /// What the partitions of one handle have in common.
@@ -182,7 +184,8 @@ final class Partition<K, V> implements Calls<MapEngine<K, V>> {
         try {
             Preconditions.checkState(!isClosed, "structure '%s' is closed", shared.mover.table().name());
             Handle<MapEngine<K, V>> known = current;
-            if (known == null && outage != null && shared.retry.pacing().clock().getAsLong() - lookedNanos < LOOK_NANOS) {
+            if (known == null && outage != null && shared.retry.pacing().clock().getAsLong() - lookedNanos < LOOK_NANOS
+                    && (wasConnected || !isConnected())) {
                 throw unavailable(outage);
             }
             return known != null ? known : look(recreates);
@@ -209,8 +212,17 @@ final class Partition<K, V> implements Calls<MapEngine<K, V>> {
         } catch (NodeUnavailableException | OutcomeUnknownException | LeaseExpiredException e) {
             // Whatever is in doubt here, the caller's operation has not begun.
             outage = e;
+            wasConnected = isConnected();
             lookedNanos = shared.retry.pacing().clock().getAsLong();
             throw unavailable(e);
+        }
+    }
+
+    private boolean isConnected() {
+        try {
+            return shared.mover.table().at(cell().node()).isOpen();
+        } catch (LeaseException | IllegalArgumentException _) {
+            return false;
         }
     }
 
