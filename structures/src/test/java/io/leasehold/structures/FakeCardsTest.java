@@ -47,6 +47,7 @@ final class FakeCardsTest {
                 assertThat(map.get(1L)).isEqualTo("x".repeat(10_000));
             }
             assertQueueKeepsItsElements(session);
+            RemoteCacheTest.assertEvictsAndTells(session);
             try (RemoteWorkQueue<Long> work = Leasehold.on(session).workQueue("work", Codec.LONG).open()) {
                 work.add(7L, Duration.ofMillis(5));
                 assertThat(work.receive(Duration.ofSeconds(30)).value()).isEqualTo(7);

@@ -9,6 +9,7 @@ import com.google.common.collect.Maps;
 import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.LeaseConflictException;
 import io.leasehold.lease.NodeOptions;
+import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.Link;
@@ -55,6 +56,16 @@ final class RemoteCacheTest {
     private Leasehold alone() {
         cluster.start(0);
         return cluster.client(0);
+    }
+
+    /// For the tests of cards, where a client has to make the split.
+    static void assertEvictsAndTells(Session session) {
+        try (var cache = bytes(Leasehold.on(session)).maximumSize(1400).timeout(LONG).open()) {
+            Mirror<Integer, byte[]> mirror = new Mirror<>(cache.asMap());
+            cache.asMap().putAll(entries(0, 1500, 1));
+            assertThat(mirror.catchUp().keySet()).hasSize(1400).isEqualTo(cache.asMap().getAll(entries(0, 1500, 0).keySet()).keySet());
+            assertThat(cache.stats().hits()).isEqualTo(1400);
+        }
     }
 
     @ParameterizedTest

@@ -24,6 +24,7 @@ final class VerbsReconnectingTest {
         SessionOptions options = SessionOptions.defaults().withDevice(DeviceOptions.verbs()).withTimeouts(LONG, LONG);
         try (MemoryNode node = MemoryNode.start(NodeOptions.ofMemory(16 << 20).withDevice(DeviceOptions.verbs()));
                 Session session = Session.connect(node.address(), options)) {
+            RemoteCacheTest.assertEvictsAndTells(session);
             ReconnectingTest.handlesGoOn(session);
             ReconnectingTest.countsThroughLostSessions(session, 3);
         }

@@ -115,6 +115,8 @@ final class CrossVersionTest {
                 Leasehold client = Leasehold.connect(nodes.addresses().getFirst().toString())) {
             GroupMoves moves = GroupMoves.of(client, DurableData.TIMEOUT, _ -> { });
             assertThatIllegalStateException().isThrownBy(moves::rebalance).withMessageContaining("0.2.0");
+            assertThatIllegalArgumentException().isThrownBy(client.map("events", Codec.INT, Codec.INT).events().replicas(3)::open)
+                    .withMessageContaining("0.2.0");
             assertThatIllegalArgumentException().isThrownBy(client.workQueue("work", Codec.INT).replicas(3)::open)
                     .withMessageContaining("upgrade the nodes [2]");
             current.run(DurableClient.Step.WRITE_ROUND);
