@@ -5,7 +5,6 @@ import io.leasehold.structures.internal.handle.Share;
 import io.leasehold.structures.internal.map.Change;
 import io.leasehold.structures.internal.map.MapDriver;
 import io.leasehold.structures.internal.map.MapStore;
-import io.leasehold.structures.internal.value.Stored;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -94,10 +93,6 @@ public final class MapBatch<K, V> {
     /// @return its position
     public int delete(K key) {
         return add(key, Change.Kind.DELETE, null, 0);
-    }
-
-    void deleteStored(Stored<K> key) {
-        changes.get(delete(key.value())).at(key);
     }
 
     int add(K key, Change.Kind kind, @Nullable V value, long life) {

@@ -13,6 +13,10 @@ import io.leasehold.structures.internal.map.MapScan;
 import io.leasehold.structures.internal.map.MapStore;
 import io.leasehold.structures.internal.map.Remapping;
 import io.leasehold.structures.internal.map.layout.MapRoot;
+import io.leasehold.structures.internal.map.view.EntrySetView;
+import io.leasehold.structures.internal.map.view.KeySetView;
+import io.leasehold.structures.internal.map.view.StoredEntries;
+import io.leasehold.structures.internal.map.view.ValuesView;
 import io.leasehold.structures.internal.memory.BulkChange;
 import java.time.Duration;
 import java.util.Collection;
@@ -241,11 +245,7 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, AutoClose
     ///
     /// @return whether there was one
     public boolean delete(K key) {
-        return deleteKey(key);
-    }
-
-    boolean deleteKey(Object key) {
-        return run("delete", key(key), Change.delete(values)).hasChanged();
+        return stored.deleteKey(key);
     }
 
     @Override

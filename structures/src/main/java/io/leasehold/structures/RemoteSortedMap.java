@@ -2,6 +2,7 @@ package io.leasehold.structures;
 
 import com.google.common.base.Preconditions;
 import com.google.common.primitives.Ints;
+import io.leasehold.structures.internal.map.view.StoredEntries;
 import io.leasehold.structures.internal.memory.BulkChange;
 import io.leasehold.structures.internal.replicated.protocol.Edit;
 import io.leasehold.structures.internal.retry.RetryBudget;

@@ -54,12 +54,12 @@ public interface MapStore<K, V> extends Share.Store, EventSource {
         public Changes() {
         }
 
-        Changes(String operation, boolean isLoad) {
+        public Changes(String operation, boolean isLoad) {
             this.operation = operation;
             this.isLoad = isLoad;
         }
 
-        void add(K key, Change<V> change) {
+        public void add(K key, Change<V> change) {
             keys.add(key);
             changes.add(change);
             to++;

@@ -1,4 +1,4 @@
-package io.leasehold.structures;
+package io.leasehold.structures.internal.map.view;
 
 import com.google.common.collect.Iterators;
 import io.leasehold.structures.internal.value.Stored;
@@ -9,11 +9,11 @@ import java.util.Objects;
 import java.util.function.Predicate;
 
 /// The keys of a map.
-final class KeySetView<K, V> extends MapView.OfSet<K> {
-    private final RemoteHashMap<K, V> map;
+public final class KeySetView<K, V> extends MapView.OfSet<K> {
+    private final Map<K, V> map;
     private final StoredEntries<K, V> entries;
 
-    KeySetView(RemoteHashMap<K, V> map, StoredEntries<K, V> entries) {
+    public KeySetView(Map<K, V> map, StoredEntries<K, V> entries) {
         super(map);
         this.map = map;
         this.entries = entries;
@@ -31,7 +31,7 @@ final class KeySetView<K, V> extends MapView.OfSet<K> {
 
     @Override
     public boolean remove(Object key) {
-        return map.deleteKey(key);
+        return entries.deleteKey(key);
     }
 
     @Override

@@ -1,8 +1,11 @@
-package io.leasehold.structures;
+package io.leasehold.structures.internal.map.view;
 
 import com.google.common.collect.Iterables;
+import com.google.common.collect.Lists;
+import io.leasehold.structures.Codec;
 import io.leasehold.structures.internal.handle.Share;
 import io.leasehold.structures.internal.map.Change;
+import io.leasehold.structures.internal.map.MapDriver;
 import io.leasehold.structures.internal.map.MapScan;
 import io.leasehold.structures.internal.map.MapStore;
 import io.leasehold.structures.internal.map.Remapping;
@@ -27,7 +30,7 @@ import java.util.function.Supplier;
 /// The operations behind a map's views, iterators and bulk methods. Thread-safe.
 ///
 /// They address an entry by the key bytes that a scan read, and detect concurrent writes by the value bytes that it read.
-final class StoredEntries<K, V> implements Iterable<MapEntry<K, V>> {
+public final class StoredEntries<K, V> implements Iterable<MapEntry<K, V>> {
     private final MapCodecs<K, V> codecs;
     private final Share<MapStore<K, V>> store;
     private final Codec<V> codec;
@@ -35,7 +38,7 @@ final class StoredEntries<K, V> implements Iterable<MapEntry<K, V>> {
     private final Equality<V> values;
     private final long lifeNanos;
 
-    StoredEntries(Share<MapStore<K, V>> store, long lifeNanos) {
+    public StoredEntries(Share<MapStore<K, V>> store, long lifeNanos) {
         codecs = store.get().codecs();
         this.store = store;
         this.lifeNanos = lifeNanos;
@@ -48,7 +51,7 @@ final class StoredEntries<K, V> implements Iterable<MapEntry<K, V>> {
         return keys;
     }
 
-    Equality<V> values() {
+    public Equality<V> values() {
         return values;
     }
 
@@ -108,7 +111,7 @@ final class StoredEntries<K, V> implements Iterable<MapEntry<K, V>> {
         return entry.source().codecs.equals(codecs);
     }
 
-    boolean containsValue(Object value) {
+    public boolean containsValue(Object value) {
         Predicate<Stored<V>> isEqual = values.to(value);
         return Iterables.any(this, entry -> isEqual.test(entry.storedValue()));
     }
@@ -134,11 +137,11 @@ final class StoredEntries<K, V> implements Iterable<MapEntry<K, V>> {
     }
 
     /// Applies `removal` to every candidate, and returns whether it succeeded for any.
-    static <T> boolean removeEach(Iterable<T> candidates, Predicate<? super T> removal) {
+    public static <T> boolean removeEach(Iterable<T> candidates, Predicate<? super T> removal) {
         return BulkChange.run(bulk -> candidates.forEach(candidate -> bulk.note(removal.test(candidate)))) > 0;
     }
 
-    void replaceAll(BiFunction<? super K, ? super V, ? extends V> function) {
+    public void replaceAll(BiFunction<? super K, ? super V, ? extends V> function) {
         BulkChange.run(bulk -> forEach(entry -> {
             Stored<K> key = entry.storedKey();
             Function<V, V> replacement = value -> Objects.requireNonNull(function.apply(key.value(), value), "value");
@@ -153,15 +156,24 @@ final class StoredEntries<K, V> implements Iterable<MapEntry<K, V>> {
         }));
     }
 
-    void clear() {
+    @SuppressWarnings("unchecked") // The codec fails on a key of another type.
+    public boolean deleteKey(Object key) {
+        return store.get().run("delete", (K) Objects.requireNonNull(key, "key"), Change.delete(codec)).hasChanged();
+    }
+
+    public void clear() {
         Supplier<List<MapScan.Found<K, V>>> scan = store.get().scan();
-        MapBatch<K, V> batch = new MapBatch<>(store, codec, lifeNanos);
         BulkChange.run(bulk -> {
             for (List<MapScan.Found<K, V>> group = scan.get(); !group.isEmpty(); group = scan.get()) {
-                group.forEach(found -> batch.deleteStored(found.key()));
-                batch.execute("clear");
-                bulk.note(true);
-                batch.clear();
+                for (List<MapScan.Found<K, V>> some : Lists.partition(group, MapDriver.BATCH_KEYS)) {
+                    MapStore.Changes<K, V> deletions = new MapStore.Changes<>("clear", false);
+                    some.forEach(found -> deletions.add(found.key().value(), Change.delete(codec).at(found.key())));
+                    try {
+                        store.get().run(deletions);
+                    } finally {
+                        bulk.note(deletions.changes.stream().anyMatch(Change::hasChanged));
+                    }
+                }
             }
         });
     }

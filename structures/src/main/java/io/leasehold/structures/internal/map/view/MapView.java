@@ -1,4 +1,4 @@
-package io.leasehold.structures;
+package io.leasehold.structures.internal.map.view;
 
 import java.util.AbstractCollection;
 import java.util.Collection;
@@ -11,10 +11,10 @@ import java.util.Spliterators;
 import org.jspecify.annotations.Nullable;
 
 /// What the keys, the values and the entries of all maps have in common. A bulk removal that fails says if it has removed something.
-abstract class MapView<E> extends AbstractCollection<E> {
+public abstract class MapView<E> extends AbstractCollection<E> {
     private final Map<?, ?> owner;
 
-    MapView(Map<?, ?> owner) {
+    protected MapView(Map<?, ?> owner) {
         this.owner = owner;
     }
 
@@ -58,8 +58,8 @@ abstract class MapView<E> extends AbstractCollection<E> {
     }
 
     /// The keys or the entries.
-    abstract static class OfSet<E> extends MapView<E> implements Set<E> {
-        OfSet(Map<?, ?> owner) {
+    public abstract static class OfSet<E> extends MapView<E> implements Set<E> {
+        protected OfSet(Map<?, ?> owner) {
             super(owner);
         }
 

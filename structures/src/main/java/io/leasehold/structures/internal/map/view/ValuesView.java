@@ -1,4 +1,4 @@
-package io.leasehold.structures;
+package io.leasehold.structures.internal.map.view;
 
 import com.google.common.collect.Iterators;
 import io.leasehold.structures.internal.value.Stored;
@@ -9,11 +9,11 @@ import java.util.Objects;
 import java.util.function.Predicate;
 
 /// The values of a map.
-final class ValuesView<K, V> extends MapView<V> {
-    private final RemoteHashMap<K, V> map;
+public final class ValuesView<K, V> extends MapView<V> {
+    private final Map<K, V> map;
     private final StoredEntries<K, V> entries;
 
-    ValuesView(RemoteHashMap<K, V> map, StoredEntries<K, V> entries) {
+    public ValuesView(Map<K, V> map, StoredEntries<K, V> entries) {
         super(map);
         this.map = map;
         this.entries = entries;

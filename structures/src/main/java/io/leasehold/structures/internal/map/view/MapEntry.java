@@ -1,4 +1,4 @@
-package io.leasehold.structures;
+package io.leasehold.structures.internal.map.view;
 
 import com.google.common.collect.ForwardingMapEntry;
 import com.google.common.collect.Maps;

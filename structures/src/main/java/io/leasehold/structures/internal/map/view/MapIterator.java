@@ -1,4 +1,4 @@
-package io.leasehold.structures;
+package io.leasehold.structures.internal.map.view;
 
 import io.leasehold.structures.internal.map.MapScan;
 import io.leasehold.structures.internal.value.Stored;

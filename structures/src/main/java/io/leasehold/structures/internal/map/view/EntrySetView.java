@@ -1,4 +1,4 @@
-package io.leasehold.structures;
+package io.leasehold.structures.internal.map.view;
 
 import com.google.common.collect.Iterators;
 import java.util.Collection;
@@ -8,10 +8,10 @@ import java.util.Objects;
 import java.util.function.Predicate;
 
 /// The entries of a map.
-final class EntrySetView<K, V> extends MapView.OfSet<Map.Entry<K, V>> {
+public final class EntrySetView<K, V> extends MapView.OfSet<Map.Entry<K, V>> {
     private final StoredEntries<K, V> entries;
 
-    EntrySetView(RemoteHashMap<K, V> map, StoredEntries<K, V> entries) {
+    public EntrySetView(Map<K, V> map, StoredEntries<K, V> entries) {
         super(map);
         this.entries = entries;
     }
