@@ -19,6 +19,7 @@
     <module>lease</module>
     <module>structures</module>
     <module>replication</module>
+    <module>jcache</module>
     <module>verification/simulation</module>
     <module>tools</module>
     <module>examples</module>
@@ -71,6 +72,7 @@
       <dependency><groupId>io.leasehold</groupId><artifactId>leasehold-lease</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.leasehold</groupId><artifactId>leasehold-structures</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.leasehold</groupId><artifactId>leasehold-replication</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.leasehold</groupId><artifactId>leasehold-jcache</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.leasehold</groupId><artifactId>leasehold-tools</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.leasehold</groupId><artifactId>leasehold-testkit</artifactId><version>${project.version}</version></dependency>
 

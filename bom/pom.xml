@@ -23,6 +23,7 @@
       <dependency>
         <groupId>io.leasehold</groupId><artifactId>leasehold-replication</artifactId><version>${project.version}</version>
       </dependency>
+      <dependency><groupId>io.leasehold</groupId><artifactId>leasehold-jcache</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.leasehold</groupId><artifactId>leasehold-tools</artifactId><version>${project.version}</version></dependency>
       <dependency>
         <groupId>io.leasehold</groupId><artifactId>leasehold-testkit</artifactId><version>${project.version}</version>

@@ -98,6 +98,12 @@
       <artifactId>archunit</artifactId>
       <scope>test</scope>
     </dependency>
+    <!-- ArchitectureTest checks it too. -->
+    <dependency>
+      <groupId>io.leasehold</groupId>
+      <artifactId>leasehold-jcache</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>

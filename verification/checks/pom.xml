@@ -42,6 +42,12 @@
       <groupId>io.leasehold</groupId><artifactId>leasehold-tools</artifactId><version>${project.version}</version>
       <scope>test</scope>
     </dependency>
+    <!-- The JCache provider, and the standard's API. -->
+    <dependency>
+      <groupId>io.leasehold</groupId>
+      <artifactId>leasehold-jcache</artifactId>
+      <scope>test</scope>
+    </dependency>
     <!-- LintTest needs every module compiled; these three only order the build. -->
     <dependency>
       <groupId>io.leasehold</groupId><artifactId>leasehold-attack</artifactId><version>${project.version}</version>

@@ -34,13 +34,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// The rules of the architecture, checked on the compiled classes of rdma-core, testkit, lease, structures, replication and tools.
+/// The rules of the architecture, checked on the compiled classes of rdma-core, testkit, lease, structures, replication, jcache and tools.
 final class ArchitectureTest {
 
     /// Classes that may read a clock or draw a random number that no seed determines. Everything else gets time and randomness
     /// through its constructor, so that one seed replays a failure. Full names; a class brings its nested classes along.
     private static final Set<String> TIME_AND_CHANCE_ALLOWED = Set.of("io.leasehold.rdma.Deadline",
-            "io.leasehold.rdma.internal.NicClock",
+            "io.leasehold.rdma.internal.NicClock", "io.leasehold.jcache.LeaseholdCachingProvider",
             "io.leasehold.lease.internal.time.SystemClock", "io.leasehold.structures.internal.retry.SystemSources",
             "io.leasehold.tools.DumpCommands", "io.leasehold.tools.MembersCommand", "io.leasehold.tools.Probe", "io.leasehold.tools.Rounds",
             "io.leasehold.tools.StatCommand", "io.leasehold.tools.StatusCommand", "io.leasehold.tools.TopCommand");
@@ -54,7 +54,7 @@ final class ArchitectureTest {
     /// What each module must at least show, so that a rule cannot pass on nothing. Raise it as the modules grow.
     private static final Map<String, Integer> CLASSES_MIN =
             Map.of("io.leasehold.rdma", 60, "io.leasehold.testkit", 20, "io.leasehold.lease", 60, "io.leasehold.structures", 50,
-                    "io.leasehold.replication", 60, "io.leasehold.tools", 40);
+                    "io.leasehold.replication", 60, "io.leasehold.jcache", 15, "io.leasehold.tools", 40);
 
     /// The internal packages of each module, bottom first.
     private static final Map<String, List<String>> LAYERS = Map.of(

@@ -1,5 +1,6 @@
 package io.leasehold.structures;
 
+import io.leasehold.rdma.internal.shared.InternalApi;
 import java.lang.foreign.MemorySegment;
 import java.util.List;
 import java.util.Map;
@@ -82,6 +83,12 @@ public interface Codec<T> {
     /// A codec for maps without `null`. It sorts the entries by their bytes, so equal maps have equal bytes.
     static <K, V> Codec<Map<K, V>> mapOf(Codec<K> keys, Codec<V> values) {
         return StandardCodecs.Evolving.inherit(Form.of(keys).mapTo(Form.of(values)).toCodec(), keys, values);
+    }
+
+    /// The codecs of the boxes, strings, numbers and times that a record may hold, by their classes.
+    @InternalApi
+    static Map<Class<?>, Codec<?>> scalars() {
+        return ScalarForms.codecs();
     }
 
     /// A codec that passes the stored bytes of the codec `name` through, for tools that copy or show any structure.

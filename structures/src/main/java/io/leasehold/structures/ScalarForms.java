@@ -2,6 +2,7 @@ package io.leasehold.structures;
 
 import com.google.common.base.Preconditions;
 import com.google.common.base.Utf8;
+import com.google.common.collect.Maps;
 import com.google.common.primitives.Primitives;
 import java.math.BigDecimal;
 import java.math.BigInteger;
@@ -87,6 +88,10 @@ final class ScalarForms {
 
     static @Nullable Form of(Class<?> type) {
         return FORMS.get(type);
+    }
+
+    static Map<Class<?>, Codec<?>> codecs() {
+        return Map.copyOf(Maps.transformValues(Maps.filterKeys(FORMS, type -> !type.isPrimitive()), form -> form.toCodec()));
     }
 
     static void putShort(short value, CodecOutput out) {

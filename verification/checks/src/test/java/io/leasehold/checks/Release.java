@@ -23,9 +23,9 @@ enum Release {
     V0_1_0("74a6a51cea7650cafea06ac3c177903f71a30a3d"),
     V0_2_0("548018e86703a519281229cfab1be4c80ea9bbef");
 
-    /// The modules of the BOM, and `test-support`, which `testkit` needs. The first release lacks some of them.
+    /// The modules of the BOM, and `test-support`, which `testkit` needs. Older releases lack some of them.
     private static final List<String> MODULES =
-            List.of("test-support", "rdma-core", "testkit", "lease", "structures", "replication", "tools");
+            List.of("test-support", "rdma-core", "testkit", "lease", "structures", "replication", "jcache", "tools");
 
     private final String commit;
 

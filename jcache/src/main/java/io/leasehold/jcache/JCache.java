@@ -1,0 +1,458 @@
+package io.leasehold.jcache;
+
+import com.google.common.base.Functions;
+import com.google.common.base.Preconditions;
+import com.google.common.collect.Iterators;
+import com.google.common.collect.Maps;
+import com.google.common.collect.Sets;
+import io.leasehold.rdma.internal.shared.Threads;
+import io.leasehold.structures.RemoteCache;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import javax.cache.Cache;
+import javax.cache.CacheException;
+import javax.cache.CacheManager;
+import javax.cache.configuration.CacheEntryListenerConfiguration;
+import javax.cache.configuration.CompleteConfiguration;
+import javax.cache.configuration.Configuration;
+import javax.cache.configuration.MutableConfiguration;
+import javax.cache.integration.CacheLoaderException;
+import javax.cache.integration.CompletionListener;
+import javax.cache.processor.EntryProcessor;
+import javax.cache.processor.EntryProcessorException;
+import javax.cache.processor.EntryProcessorResult;
+import org.jspecify.annotations.Nullable;
+
+/// The standard's operations on a [RemoteCache]. Thread-safe.
+///
+/// A conditional operation reads the entry into a [Draft], and begins again unless it can commit that by compare-and-set.
+final class JCache<K, V> implements Cache<K, V> {
+    private static final System.Logger LOG = System.getLogger(JCache.class.getName());
+    private static final int REMOVAL_KEYS = 1024;
+
+    final Management<K, V> management;
+
+    private final CacheManager manager;
+    private final Encoding<K> keys;
+    private final Encoding<V> values;
+    private final RemoteCache<byte[], byte[]> remote;
+    private final KeyLocks locks;
+    private final Runnable onClose;
+    private final Statistics statistics;
+    private final Entries entries;
+    private final Backend<K, V> backend;
+    private final Listeners<K, V> listeners;
+    private final AtomicBoolean isClosed = new AtomicBoolean();
+
+    /// Creates a cache; [#start()] must follow.
+    JCache(CacheManager manager, MutableConfiguration<K, V> configuration, Encoding<K> keys, Encoding<V> values,
+            RemoteCache<byte[], byte[]> remote, KeyLocks locks, LongSupplier clock, Runnable onClose) {
+        this.manager = manager;
+        this.keys = keys;
+        this.values = values;
+        this.remote = remote;
+        this.locks = locks;
+        this.onClose = onClose;
+        statistics = new Statistics(clock, () -> Conventions.call(remote::stats).evictions());
+        management = new Management<>(manager.getURI(), remote.name(), configuration, statistics);
+        entries = new Entries(remote, configuration.getExpiryPolicyFactory().create(), statistics);
+        backend = new Backend<>(configuration);
+        listeners = new Listeners<>(this, remote, keys, values);
+    }
+
+    void start() {
+        management.snapshot().getCacheEntryListenerConfigurations().forEach(listeners::add);
+        management.showConfiguration(management.isManagementEnabled());
+        management.showStatistics(management.isStatisticsEnabled());
+    }
+
+    List<Class<?>> types() {
+        CompleteConfiguration<K, V> configuration = management.snapshot();
+        return List.of(configuration.getKeyType(), configuration.getValueType());
+    }
+
+    private void checkOpen() {
+        Preconditions.checkState(!isClosed(), "the %s is closed", remote);
+    }
+
+    private byte[] begin(K key) {
+        checkOpen();
+        return keys.encode(key);
+    }
+
+    private Map<K, byte[]> beginAll(Set<? extends K> all) {
+        checkOpen();
+        return keys.encodeAll(all);
+    }
+
+    /// Runs what may change the entries of `changed`. Listeners may write too, so it waits for them without the locks.
+    private <R extends @Nullable Object> R changing(Collection<byte[]> changed, Supplier<R> change) {
+        return Conventions.call(
+                () -> listeners.announcing(changed, () -> backend.isWriteThrough() ? locks.holding(changed, change) : change.get()));
+    }
+
+    private void write(Statistics.Meter meter, Collection<byte[]> changed, Runnable change) {
+        meter.timing(() -> changing(changed, () -> {
+            change.run();
+            return true;
+        }));
+    }
+
+    @Override
+    public @Nullable V get(K key) {
+        byte[] encoded = begin(key);
+        byte[] stored = Conventions.call(() -> statistics.gets.timing(() -> remote.get(encoded)));
+        noteRead(encoded, stored);
+        if (stored == null && backend.isReadThrough()) {
+            stored = changing(List.of(encoded), () -> entries.load(encoded, () -> {
+                V loaded = backend.readThrough(key);
+                return loaded == null ? null : values.encode(loaded);
+            }));
+        }
+        return stored == null ? null : values.decode(stored);
+    }
+
+    private void noteRead(byte[] key, byte @Nullable [] stored) {
+        statistics.noteRead(stored != null);
+        if (stored != null) {
+            Conventions.run(() -> entries.noteAccess(key, stored));
+        }
+    }
+
+    @Override
+    public Map<K, V> getAll(Set<? extends K> wanted) {
+        Map<K, byte[]> encoded = beginAll(wanted);
+        Map<K, byte[]> stored = statistics.gets.timing(() -> readAll(encoded));
+        encoded.forEach((key, bytes) -> noteRead(bytes, stored.get(key)));
+        Map<K, V> found = new HashMap<>(Maps.transformValues(stored, values::decode));
+        if (backend.isReadThrough()) {
+            found.putAll(load(Sets.difference(encoded.keySet(), stored.keySet()), false));
+        }
+        return found;
+    }
+
+    private Map<K, byte[]> readAll(Map<K, byte[]> encoded) {
+        Function<byte[], byte @Nullable []> stored = Conventions.call(() -> remote.asMap().getAll(encoded.values()))::get;
+        Map<K, byte[]> found = new HashMap<>();
+        encoded.forEach((key, bytes) -> found.computeIfAbsent(key, _ -> stored.apply(bytes)));
+        return found;
+    }
+
+    private Map<K, V> load(Set<K> wanted, boolean replaces) {
+        return changing(keys.encodeAll(wanted).values(), () -> {
+            Map<K, V> loaded = backend.loadAll(wanted);
+            loaded.forEach((key, value) -> {
+                if (replaces) {
+                    entries.set(keys.encode(key), values.encode(value), false);
+                } else {
+                    entries.trySet(keys.encode(key), null, values.encode(value), false);
+                }
+            });
+            return loaded;
+        });
+    }
+
+    @Override
+    public void loadAll(Set<? extends K> wanted, boolean replaces, @Nullable CompletionListener completion) {
+        Map<K, byte[]> encoded = beginAll(wanted);
+        Threads.virtual("leasehold-jcache-load").start(() -> {
+            try {
+                load(replaces ? encoded.keySet() : Sets.difference(encoded.keySet(), readAll(encoded).keySet()), replaces);
+            } catch (RuntimeException | Error e) {
+                if (completion == null) {
+                    LOG.log(System.Logger.Level.WARNING, "cannot load keys of the " + remote, e);
+                } else {
+                    completion.onException(e instanceof Exception failure ? failure : new CacheLoaderException(e));
+                }
+                return;
+            }
+            if (completion != null) {
+                completion.onCompletion();
+            }
+        });
+    }
+
+    @Override
+    public boolean containsKey(K key) {
+        return Conventions.call(() -> remote.asMap().containsKey(begin(key)));
+    }
+
+    @Override
+    public void put(K key, V value) {
+        byte[] encoded = begin(key);
+        byte[] bytes = values.encode(value);
+        write(statistics.puts, List.of(encoded), () -> {
+            backend.write(key, value);
+            entries.set(encoded, bytes, true);
+        });
+    }
+
+    @Override
+    public void putAll(Map<? extends K, ? extends V> map) {
+        checkOpen();
+        Map<K, V> all = new LinkedHashMap<>(map);
+        Map<K, byte[]> encoded = keys.encodeAll(all.keySet());
+        Map<K, byte[]> bytes = Map.copyOf(Maps.transformValues(all, values::encode));
+        write(statistics.puts, encoded.values(), () -> backend.writeAll(all,
+                written -> entries.putAll(written.stream().collect(Collectors.toMap(Functions.forMap(encoded), Functions.forMap(bytes))))));
+    }
+
+    @Override
+    public boolean remove(K key) {
+        return delete(key, begin(key));
+    }
+
+    private boolean delete(K key, byte[] encoded) {
+        return statistics.removals.timing(() -> changing(List.of(encoded), () -> {
+            backend.delete(key);
+            return entries.remove(encoded);
+        }));
+    }
+
+    @Override
+    public void removeAll(Set<? extends K> unwanted) {
+        deleteAll(beginAll(unwanted));
+    }
+
+    private void deleteAll(Map<K, byte[]> encoded) {
+        write(statistics.removals, encoded.values(), () -> backend.deleteAll(encoded.keySet(),
+                deleted -> entries.removeAll(Maps.filterKeys(encoded, deleted::contains).values())));
+    }
+
+    @Override
+    public void removeAll() {
+        checkOpen();
+        Conventions.run(() -> Iterators.partition(remote.asMap().keySet().iterator(), REMOVAL_KEYS).forEachRemaining(some -> {
+            if (backend.isWriteThrough()) {
+                deleteAll(Maps.uniqueIndex(some, keys::decode));
+            } else {
+                write(statistics.removals, some, () -> entries.removeAll(some));
+            }
+        }));
+    }
+
+    @Override
+    public void clear() {
+        checkOpen();
+        Conventions.run(listeners::clearSilently);
+    }
+
+    /// One atomic operation, with as many attempts as it takes. An attempt fails only because the entry has changed.
+    private final class Update<R extends @Nullable Object> {
+        private final K key;
+        private final byte[] encoded;
+        private final Function<Draft<K, V>, R> operation;
+        private @Nullable Supplier<R> outcome;
+
+        Update(K key, Function<Draft<K, V>, R> operation) {
+            this.key = key;
+            this.operation = operation;
+            encoded = begin(key);
+        }
+
+        /// Returns the result of the attempt that has committed.
+        ///
+        /// @param takesTurns whether callers that find no entry wait for each other, which pays if the operation is slow
+        R run(boolean takesTurns) {
+            return changing(List.of(encoded), () -> {
+                while (outcome == null) {
+                    byte[] stored = takesTurns ? entries.getOrRun(encoded, () -> attempt(null)) : remote.get(encoded);
+                    if (stored != null || !takesTurns) {
+                        attempt(stored);
+                    }
+                }
+                return outcome.get();
+            });
+        }
+
+        private void attempt(byte @Nullable [] stored) {
+            Draft<K, V> draft = new Draft<>(key, stored, values, backend);
+            R result = operation.apply(draft);
+            if (draft.tryCommit(entries, encoded)) {
+                statistics.noteRead(stored != null);
+                outcome = () -> result;
+            }
+        }
+    }
+
+    private <R extends @Nullable Object> R update(Statistics.Meter meter, K key, Function<Draft<K, V>, R> operation, Object... arguments) {
+        Update<R> update = new Update<>(key, operation);
+        Stream.of(arguments).forEach(value -> Objects.requireNonNull(value, "a cache holds no null"));
+        return meter.timing(() -> update.run(false));
+    }
+
+    @Override
+    public @Nullable V getAndPut(K key, V value) {
+        return update(statistics.puts, key, draft -> {
+            draft.setValue(value);
+            return draft.previous();
+        }, value);
+    }
+
+    @Override
+    public boolean putIfAbsent(K key, V value) {
+        return update(statistics.puts, key, draft -> draft.setIf(!draft.exists(), value), value);
+    }
+
+    @Override
+    public boolean replace(K key, V value) {
+        return update(statistics.puts, key, draft -> draft.setIf(draft.exists(), value), value);
+    }
+
+    @Override
+    public boolean replace(K key, V expected, V value) {
+        return update(statistics.puts, key, draft -> draft.setIf(draft.holds(expected), value), expected, value);
+    }
+
+    @Override
+    public @Nullable V getAndReplace(K key, V value) {
+        return update(statistics.puts, key, draft -> draft.setIf(draft.exists(), value) ? draft.previous() : null, value);
+    }
+
+    @Override
+    public boolean remove(K key, V expected) {
+        return update(statistics.removals, key, draft -> {
+            boolean matches = draft.holds(expected);
+            if (matches) {
+                draft.remove();
+            }
+            return matches;
+        }, expected);
+    }
+
+    @Override
+    public @Nullable V getAndRemove(K key) {
+        return update(statistics.removals, key, draft -> {
+            draft.remove();
+            return draft.previous();
+        });
+    }
+
+    @Override
+    public <T> @Nullable T invoke(K key, EntryProcessor<K, V, T> processor, Object... arguments) {
+        checkOpen();
+        Objects.requireNonNull(processor, "processor");
+        // Spring's @Cacheable(sync = true) calls its method in a processor.
+        return new Update<@Nullable T>(key, draft -> {
+            try {
+                return processor.process(draft, arguments);
+            } catch (Exception e) {
+                throw processorFailure(e);
+            }
+        }).run(true);
+    }
+
+    private static EntryProcessorException processorFailure(Exception cause) {
+        return cause instanceof EntryProcessorException typed ? typed : new EntryProcessorException(cause);
+    }
+
+    @Override
+    public <T> Map<K, EntryProcessorResult<T>> invokeAll(Set<? extends K> all, EntryProcessor<K, V, T> processor, Object... arguments) {
+        Set<K> checked = beginAll(all).keySet();
+        Objects.requireNonNull(processor, "processor");
+        Map<K, EntryProcessorResult<T>> results = new HashMap<>();
+        for (K key : checked) {
+            try {
+                T result = invoke(key, processor, arguments);
+                if (result != null) {
+                    results.put(key, () -> result);
+                }
+            } catch (CacheException e) {
+                results.put(key, () -> {
+                    throw processorFailure(e);
+                });
+            }
+        }
+        return results;
+    }
+
+    @Override
+    public Iterator<Cache.Entry<K, V>> iterator() {
+        checkOpen();
+        Iterator<Map.Entry<byte[], byte[]>> stored = Conventions.call(remote.asMap().entrySet()::iterator);
+        return new Iterator<>() {
+            private byte @Nullable [] last;
+
+            @Override
+            public boolean hasNext() {
+                return Conventions.call(stored::hasNext);
+            }
+
+            @Override
+            public Cache.Entry<K, V> next() {
+                Map.Entry<byte[], byte[]> entry = Conventions.call(stored::next);
+                last = entry.getKey();
+                noteRead(entry.getKey(), entry.getValue());
+                return new CacheEntry<>(keys.decode(entry.getKey()), values.decode(entry.getValue()));
+            }
+
+            @Override
+            public void remove() {
+                if (last == null) {
+                    throw new IllegalStateException("there is no entry to remove: next() was not called since the last remove()");
+                }
+                delete(keys.decode(last), last);
+                last = null;
+            }
+        };
+    }
+
+    @Override
+    public void registerCacheEntryListener(CacheEntryListenerConfiguration<K, V> listener) {
+        checkOpen();
+        listeners.add(listener);
+        management.change(configuration -> configuration.addCacheEntryListenerConfiguration(listener));
+    }
+
+    @Override
+    public void deregisterCacheEntryListener(CacheEntryListenerConfiguration<K, V> listener) {
+        checkOpen();
+        listeners.remove(listener);
+        management.change(configuration -> configuration.removeCacheEntryListenerConfiguration(listener));
+    }
+
+    @Override
+    public <C extends Configuration<K, V>> C getConfiguration(Class<C> type) {
+        return Conventions.unwrap(type, management.snapshot());
+    }
+
+    @Override
+    public void close() {
+        if (isClosed.compareAndSet(false, true)) {
+            Conventions.close(management, listeners, backend, entries);
+            onClose.run();
+        }
+    }
+
+    @Override
+    public boolean isClosed() {
+        return isClosed.get();
+    }
+
+    @Override
+    public String getName() {
+        return remote.name();
+    }
+
+    @Override
+    public CacheManager getCacheManager() {
+        return manager;
+    }
+
+    @Override
+    public <T> T unwrap(Class<T> type) {
+        return Conventions.unwrap(type, this, remote);
+    }
+}

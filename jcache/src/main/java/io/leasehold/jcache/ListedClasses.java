@@ -1,0 +1,43 @@
+package io.leasehold.jcache;
+
+import com.google.common.base.Preconditions;
+import com.google.common.base.Splitter;
+import java.util.List;
+import java.util.regex.Pattern;
+
+/// The classes that stored bytes may name. It judges a name before it loads the class. Immutable.
+final class ListedClasses {
+    private static final Pattern ENTRY = Pattern.compile("\\p{javaJavaIdentifierPart}+(\\.\\p{javaJavaIdentifierPart}+)*(\\.\\*\\*?)?");
+
+    private final List<String> entries;
+    private final ClassLoader loader;
+
+    /// Parses a list of classes, of packages as `shop.*`, and of packages with all below them as `shop.**`.
+    ListedClasses(String list, ClassLoader loader) {
+        entries = Splitter.onPattern("[,;\\s]").omitEmptyStrings().splitToList(list);
+        entries.forEach(entry -> Preconditions.checkArgument(ENTRY.matcher(entry).matches(),
+                "'%s' is none of CLASS, PACKAGE.* and PACKAGE.**", entry));
+        this.loader = loader;
+    }
+
+    void check(String name) {
+        String ofPackage = name.substring(0, name.lastIndexOf('.') + 1) + "*";
+        Preconditions.checkArgument(entries.stream().anyMatch(entry -> entry.equals(name) || entry.equals(ofPackage)
+                || (entry.endsWith("**") && name.regionMatches(0, entry, 0, entry.length() - 2))),
+                "%s is not listed in the setting 'classes'", name);
+    }
+
+    Class<?> load(String name) {
+        check(name);
+        return loadTrusted(name);
+    }
+
+    /// Loads a class whose name is a constant, or has been checked.
+    Class<?> loadTrusted(String name) {
+        try {
+            return Class.forName(name, false, loader);
+        } catch (ClassNotFoundException e) {
+            throw new IllegalArgumentException("the cache manager's class loader does not find " + name, e);
+        }
+    }
+}

@@ -1,0 +1,142 @@
+package io.leasehold.jcache;
+
+import com.google.common.base.Preconditions;
+import com.google.common.collect.Streams;
+import io.leasehold.structures.Codec;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.ObjectInputFilter;
+import java.io.ObjectInputStream;
+import java.io.ObjectOutputStream;
+import java.io.ObjectStreamClass;
+import java.io.OutputStream;
+import java.io.Serializable;
+import java.nio.ByteBuffer;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Java serialization of listed classes. A writer checks the list too, so that it stores no class that readers refuse. Thread-safe.
+final class Serialization {
+    private static final int DEPTH_MAX = 100;
+    /// An element takes at least a byte, but a hash table asks for up to so many slots for each.
+    private static final int SLOTS_PER_BYTE = 8;
+    /// What the JDK writes in place of the values of `java.time`, and of its unmodifiable collections.
+    private static final String TIME_FORM = "java.time.Ser";
+    private static final String COLLECTION_FORM = "java.util.CollSer";
+    private static final Pattern ARRAY = Pattern.compile("\\[+(?:L(.+);|[ZBCSIJFD])");
+    /// The types that any cache holds without a list, and the supertypes that a stream names with them.
+    private static final Set<String> BUILT_IN = Streams.concat(Codec.scalars().keySet().stream().map(Class::getName),
+            Stream.of(TIME_FORM, "java.lang.Object", "java.lang.Number", "java.lang.Enum", "java.io.Serializable"))
+            .collect(Collectors.toUnmodifiableSet());
+
+    private final ListedClasses classes;
+    private final boolean isKey;
+
+    Serialization(ListedClasses classes, boolean isKey) {
+        this.classes = classes;
+        this.isKey = isKey;
+    }
+
+    byte[] write(Object value) {
+        return write(value, isKey);
+    }
+
+    private byte[] write(Object value, boolean isCanonical) {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        try (Output out = new Output(bytes, isCanonical)) {
+            out.writeObject(value);
+        } catch (IOException e) {
+            throw new IllegalArgumentException(e.toString(), e);
+        }
+        return bytes.toByteArray();
+    }
+
+    Object read(ByteBuffer from) {
+        byte[] bytes = new byte[from.remaining()];
+        from.get(bytes);
+        try (Input in = new Input(bytes)) {
+            return in.readObject();
+        } catch (IOException | ClassNotFoundException e) {
+            throw new IllegalArgumentException(e.toString(), e);
+        }
+    }
+
+    private void check(String name) {
+        Matcher array = ARRAY.matcher(name);
+        String element = array.matches() ? array.group(1) : name;
+        if (element != null && !BUILT_IN.contains(element)) {
+            classes.check(element);
+        }
+    }
+
+    private final class Output extends ObjectOutputStream {
+        private final boolean isCanonical;
+        private final Map<List<Object>, Object> firstOfEquals = new HashMap<>();
+
+        Output(OutputStream out, boolean isCanonical) throws IOException {
+            super(out);
+            this.isCanonical = isCanonical;
+            enableReplaceObject(true);
+        }
+
+        @Override
+        protected void annotateClass(Class<?> type) {
+            check(type.getName());
+        }
+
+        @Override
+        protected void annotateProxyClass(Class<?> type) {
+            throw new IllegalArgumentException("it holds a proxy");
+        }
+
+        /// A stream shows which parts are the same object, in which equal keys may differ. So all equal parts become the same.
+        @Override
+        protected @Nullable Object replaceObject(@Nullable Object part) {
+            if (part == null) {
+                return null;
+            }
+            Class<?> type = part.getClass();
+            // The stream would try to write its own exception, and report that as not listed.
+            Preconditions.checkArgument(part instanceof Serializable, "%s has no codec and is not Serializable", type.getName());
+            if (!isCanonical) {
+                return part;
+            }
+            Preconditions.checkArgument(!(part instanceof Collection || part instanceof Map || type.getName().equals(COLLECTION_FORM)),
+                    "a serialized key cannot hold a collection, because equal ones differ in their bytes; use a record");
+            boolean lacksEquals = type.isArray() || type.getName().equals(TIME_FORM);
+            Object content = lacksEquals ? ByteBuffer.wrap(Serialization.this.write(part, false)) : part;
+            return firstOfEquals.computeIfAbsent(List.of(type, content), _ -> part);
+        }
+    }
+
+    private final class Input extends ObjectInputStream {
+        Input(byte[] bytes) throws IOException {
+            super(new ByteArrayInputStream(bytes));
+            ObjectInputFilter limits = info -> info.depth() > DEPTH_MAX || info.arrayLength() > (long) SLOTS_PER_BYTE * bytes.length
+                    ? ObjectInputFilter.Status.REJECTED : ObjectInputFilter.Status.UNDECIDED;
+            // The JVM's own filter stays in force.
+            setObjectInputFilter(ObjectInputFilter.merge(limits, getObjectInputFilter()));
+        }
+
+        /// A filter would see the class only after it was loaded.
+        @Override
+        protected Class<?> resolveClass(ObjectStreamClass description) {
+            check(description.getName());
+            return classes.loadTrusted(description.getName());
+        }
+
+        @Override
+        protected Class<?> resolveProxyClass(String[] interfaces) {
+            throw new IllegalArgumentException("it holds a proxy");
+        }
+    }
+}

@@ -1,0 +1,153 @@
+package io.leasehold.jcache;
+
+import com.google.common.base.CharMatcher;
+import com.google.common.base.Preconditions;
+import com.google.common.io.Resources;
+import io.leasehold.rdma.Tls;
+import io.leasehold.structures.CacheBuilder;
+import io.leasehold.structures.Leasehold;
+import io.leasehold.structures.MapOptions;
+import java.io.IOException;
+import java.io.StringReader;
+import java.io.UncheckedIOException;
+import java.net.URI;
+import java.net.URL;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Properties;
+import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import javax.cache.CacheException;
+import org.jspecify.annotations.Nullable;
+
+/// The settings of a manager. What is malformed throws a [CacheException] that names it. Immutable.
+final class Settings {
+    static final URI DEFAULT_URI = URI.create("leasehold:default");
+
+    private static final String RESOURCE = "leasehold-jcache.properties";
+    /// Marks our keys among properties that others use too.
+    private static final String PREFIX = "leasehold.jcache.";
+    private static final Pattern KEY = Pattern.compile("nodes|classes|principal|token-file|tls-(ca|cert|key)"
+            + "|(cache\\..+\\.)?(maximum-(size|bytes)|expire-after-(write|access)|timeout)");
+    private static final Pattern TIME = Pattern.compile("(\\d+) *([a-z]+)");
+    private static final Map<String, ChronoUnit> UNITS = Map.of("ms", ChronoUnit.MILLIS, "s", ChronoUnit.SECONDS,
+            "m", ChronoUnit.MINUTES, "h", ChronoUnit.HOURS, "d", ChronoUnit.DAYS);
+
+    private final Map<String, String> values = new HashMap<>();
+
+    private interface Parser<T> {
+        T parse(String text) throws IOException;
+    }
+
+    Settings(URI uri, ClassLoader loader, Properties given) {
+        try {
+            add(read(fileOf(uri, loader)), "");
+        } catch (IOException | IllegalArgumentException e) {
+            throw new CacheException("cannot read the settings of " + uri + ": " + e, e);
+        }
+        add(System.getProperties(), PREFIX);
+        add(given, PREFIX);
+        if (isAddress(uri)) {
+            values.put("nodes", uri.getAuthority() + uri.getPath());
+        }
+    }
+
+    private static boolean isAddress(URI uri) {
+        return uri.toString().equals("leasehold://" + uri.getRawAuthority() + uri.getRawPath());
+    }
+
+    private static @Nullable URL fileOf(URI uri, ClassLoader loader) throws IOException {
+        if (uri.equals(DEFAULT_URI) || isAddress(uri)) {
+            return loader.getResource(RESOURCE);
+        }
+        Preconditions.checkArgument("file".equals(uri.getScheme()) || "jar".equals(uri.getScheme()),
+                "it is neither leasehold://HOST:PORT nor the file: or jar: URI of a properties file");
+        return uri.toURL();
+    }
+
+    private static Properties read(@Nullable URL file) throws IOException {
+        Properties properties = new Properties();
+        if (file != null) {
+            // Editors on Windows begin a file with a byte order mark.
+            properties.load(new StringReader(CharMatcher.is('\uFEFF').trimLeadingFrom(Resources.toString(file, StandardCharsets.UTF_8))));
+        }
+        return properties;
+    }
+
+    private void add(Properties properties, String prefix) {
+        for (String name : properties.stringPropertyNames()) {
+            if (name.startsWith(prefix)) {
+                String key = name.substring(prefix.length());
+                if (!KEY.matcher(key).matches()) {
+                    throw new CacheException("there is no setting '" + name + "'; see docs/JCACHE.md");
+                }
+                values.put(key, properties.getProperty(name).strip());
+            }
+        }
+    }
+
+    private <T> Optional<T> apply(String key, Parser<T> parser) {
+        String text = values.get(key);
+        try {
+            return text == null ? Optional.empty() : Optional.of(parser.parse(text));
+        } catch (IOException | UncheckedIOException | IllegalArgumentException | ArithmeticException e) {
+            throw new CacheException("cannot use the setting " + key + "=" + text + ": " + e, e);
+        }
+    }
+
+    ListedClasses classes(ClassLoader loader) {
+        return apply("classes", list -> new ListedClasses(list, loader)).orElseGet(() -> new ListedClasses("", loader));
+    }
+
+    Leasehold client() {
+        Leasehold.Builder client = apply("nodes", Leasehold.builder()::nodes).orElseThrow(() -> new CacheException(
+                "no node is named; put nodes=HOST:PORT into " + RESOURCE + ", or set the system property " + PREFIX + "nodes"));
+        apply("principal", client::principal);
+        if (values.containsKey("tls-key") && !values.containsKey("tls-cert")) {
+            throw new CacheException("the setting tls-key needs tls-cert");
+        }
+        if (Stream.of("tls-ca", "tls-cert", "token-file").anyMatch(values::containsKey)) {
+            Tls.Builder tls = Tls.builder();
+            apply("tls-ca", file -> tls.trust(Path.of(file)));
+            apply("tls-cert", file -> tls.certificate(Path.of(file), Path.of(values.getOrDefault("tls-key", file))));
+            apply("token-file", file -> tls.token(Files.readString(Path.of(file)).strip()));
+            client.tls(tls.build());
+        }
+        return client.lazy().connect();
+    }
+
+    <K, V> CacheBuilder<K, V> configure(String cache, CacheBuilder<K, V> builder) {
+        // A cache's own bound replaces the general one of either kind.
+        String bound = scopeOf(cache, "maximum-size").isEmpty() ? scopeOf(cache, "maximum-bytes") : scopeOf(cache, "maximum-size");
+        apply(bound + "maximum-size", text -> builder.maximumSize(Long.parseLong(text)));
+        apply(bound + "maximum-bytes", text -> builder.maximumBytes(Long.parseLong(text)));
+        applyTime(cache, "expire-after-write", builder::expireAfterWrite);
+        applyTime(cache, "expire-after-access", builder::expireAfterAccess);
+        return builder.timeout(timeout(cache));
+    }
+
+    Duration timeout(String cache) {
+        return applyTime(cache, "timeout", MapOptions.defaults()::withTimeout).orElseGet(MapOptions::defaults).timeout();
+    }
+
+    private String scopeOf(String cache, String key) {
+        String own = "cache." + cache + ".";
+        return values.containsKey(own + key) ? own : "";
+    }
+
+    private <T> Optional<T> applyTime(String cache, String key, Function<Duration, T> user) {
+        return apply(scopeOf(cache, key) + key, text -> {
+            Matcher time = TIME.matcher(text);
+            Preconditions.checkArgument(time.matches() && UNITS.containsKey(time.group(2)), "give a whole number with ms, s, m, h or d");
+            return user.apply(Duration.of(Long.parseLong(time.group(1)), UNITS.get(time.group(2))));
+        });
+    }
+}
