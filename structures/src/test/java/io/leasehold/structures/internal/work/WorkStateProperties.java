@@ -26,6 +26,7 @@ import net.jqwik.api.Property;
 final class WorkStateProperties {
     private static final int VISIBILITY = 20;
     private static final int CAPACITY = 12;
+    private static final List<WorkOperation.Verdict> VERDICTS = List.of(WorkOperation.Verdict.values());
 
     private static final class Job {
         long id;
@@ -66,7 +67,7 @@ final class WorkStateProperties {
             switch (random.nextInt(12)) {
                 case 0, 1 -> add(random.nextInt(1, 4), delay);
                 case 2, 3, 4 -> receive(random.nextInt(4) == 0, random.nextInt(1, 4));
-                case 5, 6, 7 -> settle(WorkOperation.Verdict.values()[random.nextInt(5)], delay, random.nextInt(1, 5));
+                case 5, 6, 7 -> settle(VERDICTS.get(random.nextInt(VERDICTS.size())), delay, random.nextInt(1, 5));
                 case 8, 9 -> pass(random.nextInt(15));
                 case 10 -> redrive(random.nextLong(nextId + 2), random.nextLong(nextId + 2));
                 default -> {
