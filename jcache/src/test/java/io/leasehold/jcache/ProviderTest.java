@@ -137,6 +137,7 @@ final class ProviderTest {
     }
 
     @Test
+    @Tag("long")
     void aWriterGetsEachChangeOnceAndInOrder_andWhatItRefusesIsNotCached() {
         Database database = new Database();
         List<Long> results = incrementFromBoth("through", counts().setWriteThrough(true).setCacheWriterFactory(() -> database));
