@@ -1,8 +1,11 @@
 package io.leasehold.jcache;
 
+import com.google.common.base.Preconditions;
 import com.google.common.collect.Lists;
 import com.google.common.collect.Maps;
 import com.google.common.collect.Sets;
+import com.google.common.util.concurrent.Uninterruptibles;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -10,6 +13,8 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.locks.ReadWriteLock;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Consumer;
 import javax.cache.Cache;
 import javax.cache.configuration.CompleteConfiguration;
@@ -21,9 +26,14 @@ import org.jspecify.annotations.Nullable;
 
 /// The system behind a cache, as its loader and its writer reach it. Without them it has nothing, and accepts everything. Thread-safe.
 final class Backend<K, V> implements AutoCloseable {
+    private static final Duration CLOSE_WAIT = Duration.ofSeconds(10);
+
     private final @Nullable CacheLoader<K, V> loader;
     private final @Nullable CacheWriter<K, V> writer;
     private final boolean isReadThrough;
+    /// Bulk loads share it. They may run in the background, where the program cannot keep them from a loader that is closed.
+    private final ReadWriteLock loading = new ReentrantReadWriteLock();
+    private volatile boolean isClosed;
 
     @SuppressWarnings("unchecked") // A writer only consumes keys and values.
     Backend(CompleteConfiguration<K, V> configuration) {
@@ -51,12 +61,16 @@ final class Backend<K, V> implements AutoCloseable {
 
     /// Returns the values of those keys that have one.
     Map<K, V> loadAll(Set<K> keys) {
+        loading.readLock().lock();
         try {
+            Preconditions.checkState(!isClosed, "the cache is closed");
             Map<K, V> loaded = loader == null || keys.isEmpty() ? null : loader.loadAll(keys);
             return loaded == null ? Map.of()
                     : new HashMap<>(Maps.filterEntries(loaded, entry -> entry.getValue() != null && keys.contains(entry.getKey())));
         } catch (Exception e) {
             throw loadFailure(e);
+        } finally {
+            loading.readLock().unlock();
         }
     }
 
@@ -110,6 +124,10 @@ final class Backend<K, V> implements AutoCloseable {
 
     @Override
     public void close() {
+        isClosed = true;
+        if (Uninterruptibles.tryLockUninterruptibly(loading.writeLock(), CLOSE_WAIT)) {
+            loading.writeLock().unlock();
+        }
         Conventions.close(loader, writer);
     }
 }

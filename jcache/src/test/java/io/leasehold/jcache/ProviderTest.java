@@ -30,6 +30,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.Semaphore;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import javax.cache.Cache;
@@ -156,6 +157,25 @@ final class ProviderTest {
         assertThat(lifeIn(open("loaded"))).isBetween(Duration.ofMinutes(50), Duration.ofMinutes(61));
     }
 
+    @Test
+    void closingWaitsForABulkLoad_andNoneBeginsAfterIt() throws InterruptedException {
+        Semaphore answer = new Semaphore(0);
+        Backend<String, Long> backend = new Backend<>(counts().setCacheLoaderFactory(() -> new Database() {
+            @Override
+            public Long load(String key) {
+                answer.acquireUninterruptibly();
+                return 1L;
+            }
+        }));
+        Thread.startVirtualThread(() -> backend.loadAll(Set.of("a")));
+        Await.until(PATIENCE, "the load has begun", answer::hasQueuedThreads);
+        Thread closer = Thread.startVirtualThread(backend::close);
+        Await.until(PATIENCE, "close waits", () -> closer.getState() == Thread.State.TIMED_WAITING);
+        answer.release(2);
+        closer.join();
+        assertThatThrownBy(() -> backend.loadAll(Set.of("b"))).hasRootCauseMessage("the cache is closed");
+    }
+
     private static RemoteCache<String, Long> open(String name) {
         return there.unwrap(Leasehold.class).cache(name, Codec.UTF_8, Codec.LONG).open();
     }
@@ -260,7 +280,7 @@ final class ProviderTest {
     }
 
     /// Has the length of each key, and refuses negative values and deletions.
-    private static final class Database implements CacheLoader<String, Long>, CacheWriter<String, Long> {
+    private static class Database implements CacheLoader<String, Long>, CacheWriter<String, Long> {
         final List<Long> written = new CopyOnWriteArrayList<>();
 
         @Override
