@@ -6,6 +6,7 @@ import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.internal.client.control.SessionState;
 import io.leasehold.lease.internal.client.control.WaitPolicy;
 import io.leasehold.lease.internal.resident.Outlined;
+import io.leasehold.rdma.Yielding;
 import io.leasehold.rdma.internal.stream.ByteStream;
 import java.io.IOException;
 import java.net.ProtocolException;
@@ -33,11 +34,14 @@ final class CallStream {
     /// After a longer pause the leader checks the connection before it sends. An update to a node that is known to have gone thus fails
     /// without effect.
     private static final long PAUSE_NANOS = 200_000;
+    /// Over shared memory a response comes sooner than a platform thread parks and wakes, so a caller that does not lead yields first.
+    private static final int YIELDS_MAX = 16;
 
     private final Supplier<ByteStream> connector;
     private final SessionState state;
     private final LongSupplier clock;
     private final long silenceNanos;
+    private final Yielding yielding = new Yielding();
     private final WaitPolicy policy = new WaitPolicy();
     private final Predicate<StreamLine> poll = this::poll;
     /// Its holder may send on the line, or close it.
@@ -123,6 +127,11 @@ final class CallStream {
     private boolean follow(Call call) {
         if (isFar) {
             sendEarly();
+        }
+        StreamLine now = line;
+        int yields = now != null && now.isShared() && !call.caller.isVirtual() ? YIELDS_MAX : 0;
+        while (yields > 0 && !call.hasEnded && !call.leads && yielding.tryYield()) {
+            yields--;
         }
         boolean wasInterrupted = false;
         while (!call.hasEnded && !call.leads) {
