@@ -198,6 +198,8 @@ final class DataDirectoryTest {
         try (BufferedReader output = node.inputReader()) {
             assertThat(output.lines().filter(line -> line.startsWith("leasehold node 0")).findFirst()).isPresent();
             try (Leasehold client = Leasehold.connect("127.0.0.1:" + port)) {
+                // A new node may need longer than the timeout that the failing write is to have.
+                client.map("map", Codec.INT, Codec.BYTES).timeout(LONG).replicas(1).open().put(-1, new byte[0]);
                 var map = client.map("map", Codec.INT, Codec.BYTES).timeout(Duration.ofSeconds(5)).replicas(1).open();
                 assertThatThrownBy(() -> IntStream.range(0, 100).forEach(key -> {
                     map.put(key, new byte[64 << 10]);
@@ -212,7 +214,7 @@ final class DataDirectoryTest {
         }
         try (Leasehold client = open()) {
             assertThat(client.map("map", Codec.INT, Codec.BYTES).timeout(LONG).open().keySet())
-                    .containsAll(IntStream.range(0, acknowledged.get()).boxed().toList()).isNotEmpty();
+                    .containsAll(IntStream.range(0, acknowledged.get()).boxed().toList()).contains(0);
         }
     }
 }
