@@ -97,7 +97,7 @@ public final class ManagedMap {
             reclaimedBytes = 0;
             reclaimNanos = memory.nanos();
         }
-        while (!hasMemory && eviction.size() > 0 && reclaimedBytes <= eviction.bytes() / RECLAIM_PART) {
+        if (eviction.size() > 0 && reclaimedBytes <= eviction.bytes() / RECLAIM_PART) {
             long beforeBytes = eviction.bytes();
             while (eviction.size() > 0 && beforeBytes - eviction.bytes() < Math.max(RECLAIM_BYTES_MIN, map.made().blockBytes())) {
                 eviction.chooseColdest();
