@@ -232,4 +232,13 @@ final class WorkQueueTest {
             assertThat(queue.redriveAll()).isEqualTo(values.size());
         }
     }
+
+    @Test
+    void anUnreplicatedQueueEndsAtTheSizeOfItsNode() {
+        try (Leasehold small = Leasehold.builder().embedded(NodeOptions.ofMemory(2 << 20)).connect()) {
+            var queue = small.workQueue(name, Codec.BYTES).open();
+            queue.addAll(List.of(new byte[1 << 20], new byte[1 << 20]));
+            assertThatThrownBy(() -> queue.add(new byte[0])).isInstanceOf(CapacityException.class).hasMessageContaining("quota");
+        }
+    }
 }

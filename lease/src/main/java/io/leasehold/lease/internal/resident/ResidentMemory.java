@@ -15,6 +15,9 @@ public interface ResidentMemory {
 
     long rootBytes();
 
+    /// The most that the heap could take: the node's memory, or its creator's quota.
+    long limitBytes();
+
     /// The node's clock.
     long nanos();
 

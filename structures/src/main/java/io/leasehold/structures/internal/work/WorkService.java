@@ -32,8 +32,8 @@ final class WorkService implements Service {
             throw new Declined("a query must not change the queue");
         }
         state.advance(TimeUnit.NANOSECONDS.toMicros(memory.nanos() - startNanos));
-        WorkResult result = operation instanceof WorkOperation.Add && share.isExceeded() ? new WorkResult.Full(false)
-                : state.apply(operation);
+        boolean isFull = share.isExceeded() || share.bytes() >= memory.limitBytes();
+        WorkResult result = isFull && operation instanceof WorkOperation.Add ? new WorkResult.Full(false) : state.apply(operation);
         share.add(state.sizeBytes() - share.bytes());
         memory.setWord(WorkRoot.readyWord(memory.root(), false), state.readyMicros(false));
         memory.setWord(WorkRoot.readyWord(memory.root(), true), state.readyMicros(true));

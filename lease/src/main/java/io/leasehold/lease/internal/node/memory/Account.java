@@ -3,13 +3,13 @@ package io.leasehold.lease.internal.node.memory;
 import io.leasehold.lease.Quota;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// What is charged to one principal. Server threads count its leases, and only the control thread uses the rest.
+/// What is charged to one principal. Server threads count its leases, engines read its quota, and only the control thread uses the rest.
 public final class Account {
     /// A small quota still allows so many names.
     private static final int NAMES_MIN = 64;
 
     private final String principal;
-    private Quota quota;
+    private volatile Quota quota;
     private long usedBytes;
     private int names;
     /// Held or asked for.

@@ -56,6 +56,11 @@ public final class CheckedMemory implements ResidentMemory {
     }
 
     @Override
+    public long limitBytes() {
+        return heap.limitBytes();
+    }
+
+    @Override
     public long nanos() {
         return clock.getAsLong();
     }
