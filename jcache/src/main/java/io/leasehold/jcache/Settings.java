@@ -47,6 +47,17 @@ final class Settings {
         T parse(String text) throws IOException;
     }
 
+    /// Plain properties keep the last of two values.
+    private static final class Unambiguous extends Properties {
+        private static final long serialVersionUID = 1;
+
+        @Override
+        public synchronized @Nullable Object put(Object key, Object value) {
+            Preconditions.checkArgument(getOrDefault(key, value).equals(value), "the setting '%s' has two values", key);
+            return super.put(key, value);
+        }
+    }
+
     Settings(URI uri, ClassLoader loader, Properties given) {
         try {
             add(read(fileOf(uri, loader)), "");
@@ -74,7 +85,7 @@ final class Settings {
     }
 
     private static Properties read(@Nullable URL file) throws IOException {
-        Properties properties = new Properties();
+        Properties properties = new Unambiguous();
         if (file != null) {
             // Editors on Windows begin a file with a byte order mark.
             properties.load(new StringReader(CharMatcher.is('\uFEFF').trimLeadingFrom(Resources.toString(file, StandardCharsets.UTF_8))));

@@ -230,6 +230,12 @@ final class ProviderTest {
     }
 
     @Test
+    void aFileWithTwoValuesForASettingIsRefused(@TempDir Path directory) throws IOException {
+        Path file = Files.writeString(directory.resolve("cache.properties"), "nodes=" + node.address() + "\ntimeout=1s\ntimeout=2s\n");
+        assertThatThrownBy(() -> here.getCachingProvider().getCacheManager(file.toUri(), null)).hasMessageContaining("'timeout' has two");
+    }
+
+    @Test
     void aFileBoundsEachCache(@TempDir Path directory) throws IOException {
         Path file = Files.writeString(directory.resolve("cache.properties"),
                 "\uFEFFnodes = " + node.address() + " \r\nmaximum-bytes=1000000\r\ncache.a.b.maximum-size=5\r\n");
