@@ -138,8 +138,8 @@ public final class RemoteWorkQueue<E> implements AutoCloseable {
                 if (queue.run(new WorkOperation.Add(batch), true) instanceof WorkResult.Full(boolean isAtCapacity)) {
                     throw CapacityException.of("work queue '" + name + "' took " + added + " of " + elements.size() + " jobs: "
                             + (isAtCapacity ? "more would exceed its capacity, which includes dead letters"
-                                    : "its node's Java heap has no room for it; acknowledge jobs and dead letters, or raise the least of the"
-                                    + " node's -Xmx, its --memory and the creator's quota"));
+                                    : "its node's Java heap has no room for it; acknowledge jobs and dead letters, or raise the least of"
+                                            + " the node's -Xmx, its --memory and the creator's quota"));
                 }
                 bulk.note(true);
                 added += batch.size();

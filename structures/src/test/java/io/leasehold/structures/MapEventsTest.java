@@ -172,9 +172,10 @@ final class MapEventsTest {
     void clientsMakeTheSplitsThatTheNodeCannot_andAFullNodeRefuses() {
         cluster.options = NodeOptions.ofMemory(8 << 20);
         var map = alone().map("m", Codec.INT, Codec.BYTES).options(MapOptions.defaults().withGroupsPerSubtable(2)).events().open();
-        // The root has room for 1,024 subtables of 42 slots.
-        map.putAll(Maps.toMap(IntStream.range(0, 44_000).boxed().toList(), _ -> new byte[0]));
-        assertThat(map.mappingCount()).isEqualTo(44_000);
+        // The root has room for 1,024 subtables of 42 slots. In the quick tier, the fake cards leave a split to the client.
+        int entries = Tier.of(100, 44_000);
+        map.putAll(Maps.toMap(IntStream.range(0, entries).boxed().toList(), _ -> new byte[0]));
+        assertThat(map.mappingCount()).isEqualTo(entries);
 
         assertThatThrownBy(() -> IntStream.range(0, 16).forEach(key -> map.set(key, new byte[1 << 19])))
                 .isInstanceOf(CapacityException.class);

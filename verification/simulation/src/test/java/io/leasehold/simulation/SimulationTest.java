@@ -46,6 +46,7 @@ final class SimulationTest {
     }
 
     @Test
+    @Tag("long")
     void idleClientsCostALargeClusterOneSessionForEachOpenMap() throws Exception {
         assertIdleCosts(20, simulate(0, "--nodes", "20", "--clients", "2"));
     }
