@@ -21,7 +21,7 @@ public final class LeaseholdCachingProvider implements CachingProvider {
     private record Scope(URI uri, ClassLoader loader) {
     }
 
-    private final Map<Scope, Manager> managers = new ConcurrentHashMap<>();
+    private final Map<Scope, ConfiguredCaches> managers = new ConcurrentHashMap<>();
 
     /// Creates a provider without managers.
     public LeaseholdCachingProvider() {
@@ -32,7 +32,7 @@ public final class LeaseholdCachingProvider implements CachingProvider {
     /// @throws CacheException if the settings are malformed, or name no node
     @Override
     public CacheManager getCacheManager(@Nullable URI uri, @Nullable ClassLoader loader, @Nullable Properties properties) {
-        return managers.computeIfAbsent(scope(uri, loader), scope -> new Manager(this, scope.uri, scope.loader,
+        return managers.computeIfAbsent(scope(uri, loader), scope -> new ConfiguredCaches(this, scope.uri, scope.loader,
                 Objects.requireNonNullElseGet(properties, Properties::new), System::nanoTime, () -> managers.remove(scope)));
     }
 
@@ -86,6 +86,6 @@ public final class LeaseholdCachingProvider implements CachingProvider {
     }
 
     private void closeIf(Predicate<Scope> isMeant) {
-        Maps.filterKeys(managers, isMeant::test).values().forEach(Manager::close);
+        Maps.filterKeys(managers, isMeant::test).values().forEach(ConfiguredCaches::close);
     }
 }

@@ -91,7 +91,8 @@ record ContractRow(String type, Backing backing, String setting, Opening opening
             var flag = FlagType.TYPE.open(client.opener, name);
             return new Opened(flag::close, () -> flag.get().raise());
         }), new ContractRow("cache", backing, "MapOptions.timeout", (client, name, codec) ->
-            Opened.of(client.cache(name, Codec.INT, codec).failIfLost().open().asMap())), new ContractRow("lock", backing, "", (client, name, _) -> {
+            Opened.of(client.cache(name, Codec.INT, codec).failIfLost().open().asMap())),
+                new ContractRow("lock", backing, "", (client, name, _) -> {
             RemoteLock lock = client.lock(name);
             return new Opened(lock::close, () -> {
                 lock.lock();

@@ -169,9 +169,11 @@ public final class Proposer {
         CompletableFuture<Void> ended = new CompletableFuture<>();
         CompletableFuture<Response> result = cancelledBy(ended, proof).thenCompose(response -> switch (response.answer()) {
             case Answer.Authority authority when authority.remainingNanos() <= 0 -> cancelledBy(ended, read(slot, spec, false, reading));
-            case Answer.Authority _, Answer.Value _ -> replica.find(slot) instanceof Held held
-                    ? cancelledBy(ended, reading.apply(held)).thenApply(answer -> new Response(replica.timeMicros(), answer))
-                    : CompletableFuture.completedFuture(redirect());
+            case Answer.Authority _, Answer.Value _ -> {
+                Held held = replica.find(slot);
+                yield held == null ? CompletableFuture.completedFuture(redirect())
+                        : cancelledBy(ended, reading.apply(held)).thenApply(answer -> new Response(replica.timeMicros(), answer));
+            }
             default -> proof;
         });
         CompletableFuture<Response> _ = result.whenComplete((_, _) -> ended.complete(null));

@@ -35,8 +35,7 @@ public final class DirectMap<K, V> implements UnreplicatedMap<K, V> {
     private final JanitorTimer<K, V> janitor;
     private final ReadReports<K, V> reports;
     /// These are made once, so that reads and batches allocate nothing.
-    private final BiFunction<MapEngine<K, V>, K, @Nullable V> get =
-            (map, key) -> map.isManaged() ? managed(map).get(key) : map.driver().get(key);
+    private final BiFunction<MapEngine<K, V>, K, @Nullable V> get = this::read;
     private final BiFunction<MapEngine<K, V>, Changes<K, V>, Changes<K, V>> runBatch = this::run;
 
     public DirectMap(Calls<MapEngine<K, V>> calls) {
@@ -95,6 +94,10 @@ public final class DirectMap<K, V> implements UnreplicatedMap<K, V> {
     @Override
     public @Nullable V get(K key) {
         return calls.<K, @Nullable V>call(key, get);
+    }
+
+    private @Nullable V read(MapEngine<K, V> map, K key) {
+        return map.isManaged() ? managed(map).get(key) : map.driver().get(key);
     }
 
     @Override

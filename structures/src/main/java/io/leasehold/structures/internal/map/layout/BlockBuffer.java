@@ -28,7 +28,8 @@ public final class BlockBuffer {
     }
 
     public static int readKeyBytes(ResidentMemory memory, long block) {
-        return Math.clamp((int) memory.word(block + KeyValueBlock.KEY_LENGTH_OFFSET), 0, KeyValueBlock.KEY_BYTES_MAX);
+        int stored = (int) memory.word(block + KeyValueBlock.KEY_LENGTH_OFFSET);
+        return Math.clamp(stored, 0, KeyValueBlock.KEY_BYTES_MAX);
     }
 
     private void resize(int newLength) {

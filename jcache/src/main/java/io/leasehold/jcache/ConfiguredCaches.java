@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 /// One client, and the caches that this process has configured on it. Thread-safe.
 ///
 /// A configuration holds code, so it is not shared: each process creates the cache, and all that use one name share its entries.
-final class Manager implements CacheManager {
+final class ConfiguredCaches implements CacheManager {
     private final CachingProvider provider;
     private final URI uri;
     private final ClassLoader loader;
@@ -37,7 +37,7 @@ final class Manager implements CacheManager {
     private final Map<String, JCache<?, ?>> caches = new ConcurrentHashMap<>();
     private volatile boolean isClosed;
 
-    Manager(CachingProvider provider, URI uri, ClassLoader loader, Properties properties, LongSupplier clock, Runnable onClose) {
+    ConfiguredCaches(CachingProvider provider, URI uri, ClassLoader loader, Properties properties, LongSupplier clock, Runnable onClose) {
         this.provider = provider;
         this.uri = uri;
         this.loader = loader;
