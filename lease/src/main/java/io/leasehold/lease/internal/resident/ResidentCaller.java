@@ -5,7 +5,7 @@ import java.time.Duration;
 
 /// A session's caller, which also knows the shortest way to the node's resident engine. Thread-safe.
 public interface ResidentCaller extends Caller {
-    /// The longest request that a stream carries. A longer one takes the call queue pair. A response may have 3 MiB on either.
+    /// The longest request that a stream carries. A longer one needs [#callAndWait]. A response may have 3 MiB on either.
     int REQUEST_BYTES_MAX = 256 << 10;
 
     /// Whether the node has a resident engine.

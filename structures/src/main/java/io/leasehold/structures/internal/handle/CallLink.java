@@ -313,9 +313,15 @@ public final class CallLink {
             }
         }
 
+        private byte[] send(byte[] request, boolean isUpdate) {
+            return request.length > ResidentCaller.REQUEST_BYTES_MAX && caller.hasStream()
+                    ? caller.callAndWait(StructureCalls.PROVIDER, request, isUpdate, CALL_TIMEOUT)
+                    : caller.callEngine(StructureCalls.PROVIDER, request, isUpdate, CALL_TIMEOUT);
+        }
+
         private byte[] exchange(byte[] request, boolean isUpdate) {
             try {
-                return caller.callEngine(StructureCalls.PROVIDER, request, isUpdate, CALL_TIMEOUT);
+                return send(request, isUpdate);
             } catch (OutcomeUnknownException e) {
                 return repeat(request, e);
             } catch (LeaseException _) {
@@ -329,7 +335,7 @@ public final class CallLink {
             int attempts = 0;
             do {
                 try {
-                    byte[] response = caller.callEngine(StructureCalls.PROVIDER, request, true, CALL_TIMEOUT);
+                    byte[] response = send(request, true);
                     if (statusOf(response) == StructureCalls.NO_HANDLE) {
                         break;
                     }

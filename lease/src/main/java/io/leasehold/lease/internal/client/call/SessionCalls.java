@@ -100,7 +100,7 @@ public final class SessionCalls {
 
         @Override
         public byte[] callEngine(String provider, byte[] request, boolean isUpdate, Duration timeout) {
-            if (hasStream && request.length <= REQUEST_BYTES_MAX) {
+            if (hasStream) {
                 return stream.call(allocation, request, isUpdate);
             }
             if (entrance == null) {
