@@ -190,8 +190,9 @@ final class ClusterStructuresTest {
             Session ballast = session();
             Deployment.fillHalf(ballast, ballast.openHeap(HammerClient.QUEUE_NAME).root().node());
             crew.work(4, 500, HammerClient.after(Duration.ofSeconds(Long.getLong("leasehold.cluster.seconds", Tier.of(1, 5)))));
+            // Handles that are idle or closed give their chunks back.
+            assertThat(heapBytes()).allSatisfy(bytes -> assertThat(bytes).as("seed %d", seed).isGreaterThan(20_000));
             crew.check(200);
         }
-        assertThat(heapBytes()).allSatisfy(bytes -> assertThat(bytes).as("seed %d", seed).isGreaterThan(20_000));
     }
 }
