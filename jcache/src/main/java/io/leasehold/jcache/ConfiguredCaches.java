@@ -65,8 +65,8 @@ final class ConfiguredCaches implements CacheManager {
         RemoteCache<byte[], byte[]> remote = Conventions.call(settings.configure(name, client.cache(name, keys.raw(), values.raw()))::open);
         JCache<K, V> cache = null;
         try {
-            cache = new JCache<>(this, copy, keys, values, remote, new KeyLocks(client, name, settings.timeout(name)), clock,
-                    () -> caches.remove(name));
+            cache = new JCache<>(this, copy, keys, values, remote, new KeyLocks(client, name, settings.timeout(name)),
+                    new Attempts(name, settings.timeout(name), clock), () -> caches.remove(name));
             cache.start();
         } catch (RuntimeException e) {
             Conventions.close(cache, remote);

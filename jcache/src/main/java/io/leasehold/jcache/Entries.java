@@ -27,10 +27,12 @@ final class Entries implements AutoCloseable {
     private final RemoteCache<byte[], byte[]> remote;
     private final ExpiryPolicy policy;
     private final Statistics statistics;
+    private final Attempts attempts;
     /// Whether a write gives the same time to a new entry and to an old one, and so need not know which it meets.
     private final boolean isUniform;
 
-    Entries(RemoteCache<byte[], byte[]> remote, ExpiryPolicy policy, Statistics statistics) {
+    Entries(RemoteCache<byte[], byte[]> remote, ExpiryPolicy policy, Statistics statistics, Attempts attempts) {
+        this.attempts = attempts;
         this.remote = remote;
         this.policy = policy;
         this.statistics = statistics;
@@ -81,9 +83,8 @@ final class Entries implements AutoCloseable {
         // Most writes follow a miss. A policy of the program's is only asked about a creation when the key is known to be absent.
         boolean mayGuess = (policy instanceof CreatedExpiryPolicy || policy instanceof AccessedExpiryPolicy)
                 && !forCreation().equals(EXPIRED);
-        byte[] expected = mayGuess ? null : remote.get(key);
-        while (!trySet(key, expected, value, isPut)) {
-            expected = remote.get(key);
+        if (!mayGuess || !trySet(key, null, value, isPut)) {
+            attempts.until(() -> trySet(key, remote.get(key), value, isPut));
         }
     }
 

@@ -17,7 +17,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -49,6 +48,7 @@ final class JCache<K, V> implements Cache<K, V> {
     private final Encoding<V> values;
     private final RemoteCache<byte[], byte[]> remote;
     private final KeyLocks locks;
+    private final Attempts attempts;
     private final Runnable onClose;
     private final Statistics statistics;
     private final Entries entries;
@@ -58,16 +58,17 @@ final class JCache<K, V> implements Cache<K, V> {
 
     /// Creates a cache; [#start()] must follow.
     JCache(CacheManager manager, MutableConfiguration<K, V> configuration, Encoding<K> keys, Encoding<V> values,
-            RemoteCache<byte[], byte[]> remote, KeyLocks locks, LongSupplier clock, Runnable onClose) {
+            RemoteCache<byte[], byte[]> remote, KeyLocks locks, Attempts attempts, Runnable onClose) {
         this.manager = manager;
         this.keys = keys;
         this.values = values;
         this.remote = remote;
         this.locks = locks;
+        this.attempts = attempts;
         this.onClose = onClose;
-        statistics = new Statistics(clock, () -> Conventions.call(remote::stats).evictions());
+        statistics = new Statistics(attempts.clock(), () -> Conventions.call(remote::stats).evictions());
         management = new Management<>(manager.getURI(), remote.name(), configuration, statistics);
-        entries = new Entries(remote, configuration.getExpiryPolicyFactory().create(), statistics);
+        entries = new Entries(remote, configuration.getExpiryPolicyFactory().create(), statistics, attempts);
         backend = new Backend<>(configuration);
         listeners = new Listeners<>(this, remote, keys, values);
     }
@@ -249,7 +250,7 @@ final class JCache<K, V> implements Cache<K, V> {
         Conventions.run(listeners::clearSilently);
     }
 
-    /// One atomic operation, with as many attempts as it takes. An attempt fails only because the entry has changed.
+    /// One atomic operation. An attempt fails only because the entry has changed.
     private final class Update<R extends @Nullable Object> {
         private final K key;
         private final byte[] encoded;
@@ -267,13 +268,14 @@ final class JCache<K, V> implements Cache<K, V> {
         /// @param takesTurns whether callers that find no entry wait for each other, which pays if the operation is slow
         R run(boolean takesTurns) {
             return changing(List.of(encoded), () -> {
-                while (outcome == null) {
+                attempts.until(() -> {
                     byte[] stored = takesTurns ? entries.getOrRun(encoded, () -> attempt(null)) : remote.get(encoded);
                     if (stored != null || !takesTurns) {
                         attempt(stored);
                     }
-                }
-                return outcome.get();
+                    return outcome != null;
+                });
+                return Objects.requireNonNull(outcome).get();
             });
         }
 

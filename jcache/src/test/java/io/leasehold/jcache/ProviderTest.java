@@ -81,6 +81,7 @@ final class ProviderTest {
     private static CacheManager manager(CachingProvider provider) {
         Properties properties = new Properties();
         properties.setProperty("leasehold.jcache.classes", "io.leasehold.jcache.example.*");
+        properties.setProperty("leasehold.jcache.cache.contended.timeout", "2s");
         return provider.getCacheManager(URI.create("leasehold://" + node.address()), null, properties);
     }
 
@@ -130,6 +131,19 @@ final class ProviderTest {
                     .mapToObj(i -> threads.submit(() -> caches.get(i % 2).<Long>invoke("n", ProviderTest::increment))).toList();
             return results.stream().map(Futures::getUnchecked).sorted().toList();
         }
+    }
+
+    @Test
+    @Tag("long")
+    void aProcessorThatLosesEveryRaceEndsByTheTimeout_withoutEffect() {
+        Cache<String, Long> cache = here.createCache("contended", counts());
+        cache.put("n", 1L);
+        assertThatThrownBy(() -> cache.invoke("n", (entry, _) -> {
+            cache.put("n", entry.getValue() + 1);
+            entry.setValue(-1L);
+            return true;
+        })).hasMessageContaining("has not changed it");
+        assertThat(cache.get("n")).isPositive();
     }
 
     @Test
