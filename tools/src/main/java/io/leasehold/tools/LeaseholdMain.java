@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintWriter;
 import java.io.UncheckedIOException;
+import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Method;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -74,22 +75,35 @@ public final class LeaseholdMain implements Callable<Integer> {
             System.exit(ExitStatus.USAGE.code);
         }
         // System.out would hide that a pipe has been closed.
-        System.exit(commandLine().setOut(new PrintWriter(new FileOutputStream(FileDescriptor.out), true, UTF_8)).execute(arguments));
+        PrintWriter out = new PrintWriter(new FileOutputStream(FileDescriptor.out), true, UTF_8);
+        System.exit(commandLineFor(arguments).setOut(out).execute(arguments));
+    }
+
+    /// The annotated methods and classes.
+    private static List<AnnotatedElement> commands() {
+        return Stream.<AnnotatedElement>concat(Stream.of(NameCommands.class, EntryCommands.class, DumpCommands.class, MoveCommands.class)
+                .flatMap(commands -> CommandLine.getCommandMethods(commands, null).stream()),
+                Stream.of(StatusCommand.class, TopCommand.class, StatCommand.class, MembersCommand.class, PolicyCommand.class)).toList();
+    }
+
+    /// Knows only the command that the arguments name, if they name one. Reading the options of all takes longer than most commands run.
+    static CommandLine commandLineFor(String... arguments) {
+        return commands().stream().filter(command -> arguments.length > 0
+                        && Objects.requireNonNull(command.getAnnotation(Command.class)).name().equals(arguments[0])).findAny()
+                .map(command -> configure(new CommandLine(new LeaseholdMain()).addSubcommand(CommandSpec.forAnnotatedObject(command))))
+                .orElseGet(LeaseholdMain::commandLine);
     }
 
     static CommandLine commandLine() {
         CommandLine line = new CommandLine(new LeaseholdMain());
         PROGRAMS.forEach(program -> line.addSubcommand(program.spec()));
-        for (Class<?> commands : List.of(NameCommands.class, EntryCommands.class, DumpCommands.class, MoveCommands.class)) {
-            for (Method method : CommandLine.getCommandMethods(commands, null)) {
-                line.addSubcommand(CommandSpec.forAnnotatedObject(method));
-            }
-        }
-        Stream.of(StatusCommand.class, TopCommand.class, StatCommand.class, MembersCommand.class, PolicyCommand.class)
-                .forEach(line::addSubcommand);
+        commands().forEach(command -> line.addSubcommand(CommandSpec.forAnnotatedObject(command)));
         CommandSpec completion = CommandSpec.forAnnotatedObject(new AutoComplete.GenerateCompletion()).name("completion");
         completion.usageMessage().description("Prints the completion for bash and zsh: source <(leasehold completion)");
-        line.addSubcommand(completion).addSubcommand(new CommandLine.HelpCommand());
+        return configure(line.addSubcommand(completion).addSubcommand(new CommandLine.HelpCommand()));
+    }
+
+    private static CommandLine configure(CommandLine line) {
         line.getCommandSpec().usageMessage().exitCodeListHeading("Exit status:%n").exitCodeList(ExitStatus.meanings());
         setVersion(line, "leasehold " + version());
         // A value may begin with @.

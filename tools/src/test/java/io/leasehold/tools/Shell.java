@@ -15,7 +15,7 @@ record Shell(Object nodes) {
     static Printed execute(String... arguments) {
         StringWriter out = new StringWriter();
         StringWriter err = new StringWriter();
-        int code = LeaseholdMain.commandLine().setOut(new PrintWriter(out)).setErr(new PrintWriter(err)).execute(arguments);
+        int code = LeaseholdMain.commandLineFor(arguments).setOut(new PrintWriter(out)).setErr(new PrintWriter(err)).execute(arguments);
         return new Printed(code, out.toString(), err.toString());
     }
 
