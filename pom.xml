@@ -43,6 +43,8 @@
     <test.forks.alone>2</test.forks.alone>
     <!-- The JUnit tag whose tests this tier leaves out. -->
     <test.excluded.tag>unused</test.excluded.tag>
+    <test.is.quick>false</test.is.quick>
+    <test.malloc/>
 
     <archunit.version>1.5.0</archunit.version>
     <assertj.version>3.27.7</assertj.version>
@@ -174,6 +176,7 @@
             <useModulePath>false</useModulePath>
             <argLine>@{argLine} -Xmx2g --enable-native-access=ALL-UNNAMED -XX:TieredStopAtLevel=${test.jit.level} ${test.jvm.flags}</argLine>
             <excludedGroups>${test.excluded.tag}</excludedGroups>
+            <environmentVariables><GLIBC_TUNABLES>${test.malloc}</GLIBC_TUNABLES></environmentVariables>
             <!-- A test that hangs fails the build instead of holding it. -->
             <forkedProcessTimeoutInSeconds>1800</forkedProcessTimeoutInSeconds>
             <!-- Defaults: the same name with -D on mvn's command line wins, e.g. -Djqwik.tries.default=50. -->
@@ -243,6 +246,9 @@
         <!-- At small counts most of the time goes into timeouts and lease terms, so two JVMs leave the cores idle. -->
         <test.forks.alone>4</test.forks.alone>
         <test.excluded.tag>long</test.excluded.tag>
+        <test.is.quick>true</test.is.quick>
+        <!-- Each test starts nodes of its own, whose memory glibc would otherwise unmap and fault in again. -->
+        <test.malloc>glibc.malloc.mmap_max=0:glibc.malloc.trim_threshold=0x40000000</test.malloc>
       </properties>
     </profile>
     <profile>

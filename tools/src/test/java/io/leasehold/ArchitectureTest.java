@@ -11,6 +11,7 @@ import com.google.common.graph.Graphs;
 import com.google.common.graph.MutableGraph;
 import com.tngtech.archunit.core.domain.AccessTarget;
 import com.tngtech.archunit.core.domain.AccessTarget.CodeUnitAccessTarget;
+import com.tngtech.archunit.core.domain.Dependency;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaCodeUnitAccess;
@@ -86,11 +87,14 @@ final class ArchitectureTest {
         List<String> packages = LAYERS.get(module).stream().map(layer -> internal + "." + layer).toList();
         assertThat(CLASSES.stream().filter(type -> isIn(type, internal)).map(JavaClass::getPackageName).distinct())
                 .containsExactlyInAnyOrderElementsOf(packages);
-        for (int i = 1; i < packages.size(); i++) {
-            noClasses().that().resideInAnyPackage(packages.subList(0, i).toArray(String[]::new))
-                    .should().dependOnClassesThat().resideInAPackage(packages.get(i))
-                    .check(CLASSES);
-        }
+        assertNone(packages::contains,
+                use -> packages.indexOf(use.getTargetClass().getPackageName()) > packages.indexOf(use.getOriginClass().getPackageName()));
+    }
+
+    /// One pass over the dependencies, where ArchUnit's rules would take one for each layer.
+    private static void assertNone(Predicate<String> origins, Predicate<Dependency> isForbidden) {
+        assertThat(CLASSES.stream().filter(type -> origins.test(type.getPackageName()))
+                .flatMap(type -> type.getDirectDependenciesFromSelf().stream())).isNotEmpty().filteredOn(isForbidden).isEmpty();
     }
 
     @ParameterizedTest

@@ -48,7 +48,6 @@ import org.junit.jupiter.api.Timeout;
 
 /// The client's side of the protocol against a node that does what each test says.
 @Timeout(60)
-@Tag("optimised")
 class ClientTest {
     private static final RemoteAddress START = new RemoteAddress(0, 0);
     private static final Duration PATIENCE = Duration.ofSeconds(20);
@@ -299,6 +298,7 @@ class ClientTest {
     }
 
     @Test
+    @Tag("optimised")
     void dataPathAllocatesNothing() {
         Lease lease = lease();
         ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
@@ -322,6 +322,7 @@ class ClientTest {
     }
 
     @Test
+    @Tag("optimised")
     void batchAllocatesNothing() {
         Lease lease = lease();
         ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();

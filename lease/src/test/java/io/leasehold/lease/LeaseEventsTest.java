@@ -23,7 +23,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// What leases tell the flight recorder, at a real node.
 @Timeout(120)
-@Tag("optimised")
 final class LeaseEventsTest {
     private static final Duration LONG = Duration.ofSeconds(30);
 
@@ -108,6 +107,7 @@ final class LeaseEventsTest {
     }
 
     @Test
+    @Tag("optimised")
     void tellingAllocatesNothingWhileNobodyRecords() {
         ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
         LeaseEvents.extended(0, 0, 0);

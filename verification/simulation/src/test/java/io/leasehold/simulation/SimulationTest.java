@@ -85,6 +85,7 @@ final class SimulationTest {
     }
 
     @Test
+    @Tag("long")
     void aPlantedFaultIsFound_andReplayed() throws Exception {
         String found = simulate(1, "--plant", "leases overlap", "--scenario", "exclusive");
 
