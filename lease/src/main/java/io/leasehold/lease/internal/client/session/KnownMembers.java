@@ -186,14 +186,29 @@ public final class KnownMembers {
     }
 
     /// Where to find a node, now at `route` and later wherever it returns.
-    Supplier<EndpointAddress> following(int node, EndpointAddress route) {
-        AtomicBoolean isFirst = new AtomicBoolean(true);
-        return () -> {
-            if (isFirst.getAndSet(false)) {
-                return route;
+    Route following(int node, EndpointAddress route) {
+        return new Route() {
+            private final AtomicBoolean isFirst = new AtomicBoolean(true);
+            private volatile EndpointAddress current = route;
+
+            @Override
+            public EndpointAddress get() {
+                if (isFirst.getAndSet(false)) {
+                    return route;
+                }
+                EndpointAddress likeliest = routes(node).getFirst();
+                return !seeds.isList ? likeliest : listed(node).filter(_ -> moved.contains(node)).orElse(current);
             }
-            EndpointAddress likeliest = routes(node).getFirst();
-            return !seeds.isList ? likeliest : listed(node).filter(_ -> moved.contains(node)).orElse(route);
+
+            /// A session that began at the roster's address must not depend on it while one of the program's leads to the node.
+            @Override
+            public void noteFailure() {
+                if (!seedAddresses().contains(route)) {
+                    List<EndpointAddress> all = Stream.concat(Stream.of(route),
+                            seedAddresses().stream().filter(address -> said.getOrDefault(address, node) == node)).toList();
+                    current = all.get((all.indexOf(current) + 1) % all.size());
+                }
+            }
         };
     }
 }

@@ -48,7 +48,7 @@ public final class SessionLife {
     private static final long REFUSED_NANOS = 250_000_000;
 
     private final RdmaDevice device;
-    private final Supplier<EndpointAddress> address;
+    private final Route address;
     private final SessionOptions options;
     private final Supplier<UUID> ids;
     private final Kind kind;
@@ -77,7 +77,7 @@ public final class SessionLife {
     ///
     /// @param address is asked before each attempt, since a node of a cluster may return elsewhere
     /// @param ids unique and hard to guess
-    public SessionLife(RdmaDevice device, boolean ownsDevice, Supplier<EndpointAddress> address, SessionOptions options,
+    public SessionLife(RdmaDevice device, boolean ownsDevice, Route address, SessionOptions options,
             Supplier<UUID> ids, Kind kind) {
         this.device = device;
         this.address = address;
@@ -225,6 +225,7 @@ public final class SessionLife {
                         e.getMessage());
             }
             lastFailure = e;
+            address.noteFailure();
             return Long.MAX_VALUE;
         });
         change(() -> {
