@@ -83,6 +83,20 @@ final class MemoryReturnTest {
         }
     }
 
+    @Test
+    @Tag("long")
+    void aListenerKeepsNoMemoryOfAClearedMap() {
+        try (Deployment deployment = small(1, Link.TCP); Leasehold client = Leasehold.on(deployment.connect(Deployment.WRITER))) {
+            var map = client.map("map", Codec.INT, Codec.BYTES).events().open();
+            Subscription subscription = map.listen(_ -> { }, () -> { });
+            fill(map, 2_000);
+            map.clear();
+
+            Await.until(LONG, "the memory and the leases", () -> deployment.heapBytes() < MIB / 2 && deployment.leases() == 0);
+            assertThat(subscription.isActive()).isTrue();
+        }
+    }
+
     @ParameterizedTest
     @MethodSource(SHAPES)
     @Tag("long")

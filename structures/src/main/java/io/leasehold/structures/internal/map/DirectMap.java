@@ -1,6 +1,9 @@
 package io.leasehold.structures.internal.map;
 
 import com.google.common.base.Preconditions;
+import io.leasehold.lease.LeaseExpiredException;
+import io.leasehold.lease.NoSuchNameException;
+import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.structures.MapOptions;
 import io.leasehold.structures.internal.handle.Calls;
 import io.leasehold.structures.internal.handle.Handle;
@@ -164,11 +167,18 @@ public final class DirectMap<K, V> implements UnreplicatedMap<K, V> {
                 .next(engine.context().memory()));
     }
 
+    /// A listener reads again and again. That must not keep a handle that has once written from giving its memory and leases back.
     EventPage events(Position after) {
-        return calls.call(map -> {
+        Function<MapEngine<K, V>, EventPage> read = map -> {
             Preconditions.checkArgument(map.isManaged(), "'%s' was created again, without events", map.context().name());
             return map.managedCalls().events(after, true);
-        });
+        };
+        try {
+            return handle().recurring(read);
+        } catch (NodeUnavailableException | LeaseExpiredException | NoSuchNameException _) {
+            // This waits for the node, or creates a cache again.
+            return calls.call(read);
+        }
     }
 
     /// Returns whether the log has grown. The next read of it reports a failure.
