@@ -110,6 +110,25 @@ final class Backlog<T> {
         }
     }
 
+    /// Removes the oldest requests that fit into `bytes` together, past those that do not. It does not wait.
+    List<T> takeWithin(int bytes) {
+        lock.lock();
+        try {
+            List<T> batch = new ArrayList<>();
+            int leftBytes = bytes;
+            for (Map.Entry<T, Integer> request : waiting.entrySet()) {
+                if (request.getValue() <= leftBytes) {
+                    batch.add(request.getKey());
+                    leftBytes -= request.getValue();
+                }
+            }
+            batch.forEach(this::withdraw);
+            return batch;
+        } finally {
+            lock.unlock();
+        }
+    }
+
     /// Takes no more requests, and removes those that wait.
     List<T> close() {
         lock.lock();

@@ -245,14 +245,10 @@ public final class Proposer {
 
     private void append(long term, List<Pending> batch) throws InterruptedException {
         long startNanos = node.clock().getAsLong();
-        List<Answer> answers = submit(term, batch.stream().flatMap(pending -> pending.items.stream()).toList());
+        List<Answer> answers = submit(term, itemsOf(batch));
         long entryNanos = node.clock().getAsLong() - startNanos;
         int callers = batch.size() + backlog.size();
-        int end = 0;
-        for (Pending pending : batch) {
-            end += pending.items.size();
-            respond(pending, answers.isEmpty() || pending.items.isEmpty() ? new Answer.Unsure() : answers.get(end - 1));
-        }
+        respond(batch, answers);
         if (!answers.isEmpty() || batch.getFirst().items.isEmpty()) {
             tickAgain();
         }
@@ -269,6 +265,7 @@ public final class Proposer {
         }
     }
 
+    /// Short requests share the entries of the pieces, so that they do not wait for all of them.
     private void appendInPieces(long term, Pending pending) {
         Encoder out = new Encoder();
         ((Entry.Run) pending.items.getLast()).command().encode(out);
@@ -276,11 +273,28 @@ public final class Proposer {
         List<Answer> answers = List.of();
         for (int from = 0; from < bytes.length && (from == 0 || !answers.isEmpty()); from += Settings.ENTRY_BYTES) {
             int to = Math.min(bytes.length, from + Settings.ENTRY_BYTES);
-            List<Entry.Item> items = new ArrayList<>(pending.items.subList(0, from == 0 ? pending.items.size() - 1 : 0));
+            List<Pending> riders = backlog.takeWithin(Settings.ENTRY_BYTES / 2);
+            List<Entry.Item> items = itemsOf(riders);
+            items.addAll(pending.items.subList(0, from == 0 ? pending.items.size() - 1 : 0));
             items.add(new Entry.Piece(from == 0, to == bytes.length, Arrays.copyOfRange(bytes, from, to)));
             answers = submit(term, items);
+            respond(riders, answers);
         }
         respond(pending, answers.isEmpty() ? new Answer.Unsure() : answers.getLast());
+    }
+
+    private static List<Entry.Item> itemsOf(List<Pending> batch) {
+        List<Entry.Item> items = new ArrayList<>();
+        batch.forEach(pending -> items.addAll(pending.items));
+        return items;
+    }
+
+    private void respond(List<Pending> batch, List<Answer> answers) {
+        int end = 0;
+        for (Pending pending : batch) {
+            end += pending.items.size();
+            respond(pending, answers.isEmpty() || pending.items.isEmpty() ? new Answer.Unsure() : answers.get(end - 1));
+        }
     }
 
     private void respond(Pending pending, Answer answer) {

@@ -19,7 +19,7 @@ import java.util.function.Supplier;
 public final class Machine {
     private final Contents contents;
     private final KeptAnswers kept = new KeptAnswers();
-    /// The pieces of a long command so far. Its leader appends nothing between them, so any other entry abandons them.
+    /// The pieces of a long command so far. Its leader puts one into each entry, so an entry without one abandons them.
     private final List<byte[]> pieces = new ArrayList<>();
     private volatile long timeMicros;
     private volatile int authorityMillis;

@@ -42,6 +42,17 @@ final class BacklogTest {
     }
 
     @Test
+    void shortRequestsPassALongOne() throws InterruptedException {
+        backlog.add("long", 11);
+        backlog.add("a", 2);
+        backlog.add("b", 3);
+        backlog.add("c", 1);
+
+        assertThat(List.of(backlog.takeWithin(5), backlog.take(), backlog.take()))
+                .containsExactly(List.of("a", "b"), List.of("long"), List.of("c"));
+    }
+
+    @Test
     void aWithdrawnRequestIsNotTaken_andLeavesItsRoom() {
         backlog.add("withdrawn", 10);
         backlog.withdraw("withdrawn");
