@@ -23,5 +23,8 @@ module io.leasehold.structures {
 
     provides io.leasehold.lease.internal.resident.ResidentProvider with io.leasehold.structures.internal.provider.StructureProvider;
     provides io.leasehold.structures.ObjectType with io.leasehold.structures.internal.sorted.SortedMapType,
+            io.leasehold.structures.internal.sorted.FencedMapType,
+            io.leasehold.structures.internal.sorted.GraphType,
+            io.leasehold.structures.internal.sorted.PriorityQueueType,
             io.leasehold.structures.internal.work.WorkObjectType;
 }

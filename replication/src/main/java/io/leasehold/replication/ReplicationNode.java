@@ -112,7 +112,7 @@ public final class ReplicationNode implements DurableNode {
         this.data = data;
         this.wallClock = wallClock;
         this.random = random;
-        objects = ObjectHost.load();
+        objects = ObjectHost.load(options.clock());
         guard = new Guard(options.policy(), new UUID(random.nextLong(), random.nextLong()).toString(), tls.authenticates());
         node = MemoryNode.startDurable(options.withPolicy(guard), settings,
                 new Provider(guard, new ReplicaQuotas(guard, () -> groups, options.clock()), objects, data, () -> groups,
@@ -178,7 +178,7 @@ public final class ReplicationNode implements DurableNode {
                 this::fail);
         if (data.identity().hasJoined()) {
             admission.requireOwnCluster();
-            groups = new Groups(data, others, surroundings);
+            Groups _ = startGroups(others, surroundings);
         }
         Watchdog watchdog = new Watchdog(data, () -> Optional.ofNullable(groups), health, timeouts, options.clock(), this::fail);
         watchdog.start(this::isControlThreadResponding);
@@ -191,6 +191,13 @@ public final class ReplicationNode implements DurableNode {
                 fail(cause);
             }
         });
+    }
+
+    private Groups startGroups(Peers others, Surroundings surroundings) {
+        Groups all = new Groups(data, others, surroundings);
+        groups = all;
+        all.start();
+        return all;
     }
 
     private Session connect(String principal) {
@@ -210,8 +217,7 @@ public final class ReplicationNode implements DurableNode {
                     return;
                 }
             }
-            Groups all = Objects.requireNonNullElseGet(groups, () -> new Groups(data, client.peers(), surroundings));
-            groups = all;
+            Groups all = Objects.requireNonNullElseGet(groups, () -> startGroups(client.peers(), surroundings));
             Keeper keeper = new Keeper(data, all, admission, neighbours, client, health);
             for (long round = 0; keeper.round(); round++) {
                 announcer.announce(client.peers().layout());

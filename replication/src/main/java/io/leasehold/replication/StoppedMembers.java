@@ -70,7 +70,7 @@ final class StoppedMembers {
 
     Salvage.Findings read(List<Path> directories) throws IOException {
         List<DataDirectory> opened = new ArrayList<>();
-        try (ObjectHost objects = ObjectHost.load()) {
+        try (ObjectHost objects = ObjectHost.load(pacing.clock())) {
             Map<Integer, StoredGroup> newest = new TreeMap<>();
             for (Path directory : directories) {
                 DataDirectory data = DataDirectory.inspect(directory);

@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.Phaser;
 import java.util.concurrent.Semaphore;
@@ -26,12 +27,15 @@ public final class Ledger implements ObjectType<long[], Ledger.Step, Long> {
     static final String REPORT_FILE = "ledger.report";
     /// How many more replicas overflow their stacks at [Verb#OVERFLOW]; for the others it is a [Verb#MIX].
     public static final AtomicInteger OVERFLOWS_LEFT = new AtomicInteger();
+    public static final AtomicInteger COMPARISONS = new AtomicInteger();
     public static final Semaphore STALLED = new Semaphore(0);
     private static final Phaser PAIR = new Phaser(2);
     private static final AtomicInteger RUNNING = new AtomicInteger();
     private static final AtomicBoolean HAS_OVERLAPPED = new AtomicBoolean();
 
-    public enum Verb { MIX, MOVE, MIX_ALL, THROW_HALFWAY, REFUSE, READ, REPORT, MEET, OVERFLOW, WRAPPED_ERROR, STALL, STALL_QUERY }
+    public enum Verb {
+        MIX, MOVE, MIX_ALL, THROW_HALFWAY, REFUSE, READ, REPORT, MEET, OVERFLOW, WRAPPED_ERROR, STALL, STALL_QUERY, THROW_AND_UNDO
+    }
 
     public record Step(Verb verb, int account, int other, long id) {
         public static Step of(Verb verb, int account) {
@@ -89,7 +93,7 @@ public final class Ledger implements ObjectType<long[], Ledger.Step, Long> {
             }
             case MIX_ALL -> Arrays.setAll(state, account -> 31 * state[account] + step.id);
             case MOVE -> mix(state, step.other, state[step.account]);
-            case THROW_HALFWAY -> {
+            case THROW_HALFWAY, THROW_AND_UNDO -> {
                 mix(state, step.other, step.id);
                 throw new IllegalStateException("halfway");
             }
@@ -146,7 +150,22 @@ public final class Ledger implements ObjectType<long[], Ledger.Step, Long> {
     }
 
     @Override
+    public Optional<Runnable> prepareUndo(long[] state, Step step) {
+        if (step.verb != Verb.THROW_AND_UNDO) {
+            return Optional.empty();
+        }
+        long before = state[step.other];
+        return Optional.of(() -> state[step.other] = before);
+    }
+
+    @Override
+    public boolean mayRunBeside(Step query, Step change) {
+        return query.account >= 0 && commute(query, change);
+    }
+
+    @Override
     public boolean commute(Step first, Step second) {
+        COMPARISONS.incrementAndGet();
         return Stream.of(first, second).noneMatch(step -> step.verb == Verb.MIX_ALL || step.verb == Verb.REPORT)
                 && Collections.disjoint(List.of(first.account, first.other), List.of(second.account, second.other));
     }

@@ -82,8 +82,25 @@ record ContractRow(String type, Backing backing, String setting, Opening opening
             }), null);
         }), new ContractRow("object", Backing.REPLICATED, "ObjectBuilder.timeout", (client, name, _) -> {
             var object = client.object(name, new Ledger()).replicas(1).open();
-            return new Opened(object, () -> object.apply(Ledger.Step.of(Ledger.Verb.MIX, 0)));
-        }));
+            return new Opened(object, () -> object.apply(Ledger.Step.of(Ledger.Verb.MIX, 0)), null,
+                    () -> object.applyAsync(Ledger.Step.of(Ledger.Verb.READ, 0)));
+        }), new ContractRow("priority-queue", Backing.REPLICATED, "ObjectBuilder.timeout", (client, name, codec) -> {
+            var queue = client.priorityQueue(name, codec).replicas(1).open();
+            return new Opened(queue, () -> queue.insert(newValue(), 1));
+        }), new ContractRow("graph", Backing.REPLICATED, "ObjectBuilder.timeout", (client, name, codec) -> {
+            var graph = client.graph(name, codec).replicas(1).open();
+            return new Opened(graph, () -> graph.addEdge(newValue(), newValue()));
+        }), new ContractRow("replicated-arena", Backing.REPLICATED, "ArenaBuilder.timeout",
+                (client, name, _) -> arena(client.arena().named(name).replicas(1))));
+    }
+
+    private static Opened arena(ArenaBuilder builder) {
+        RemoteArena arena = builder.residentBytes(64 << 10).open();
+        return new Opened(arena, () -> {
+            arena.setRoot(arena.root() == 0 ? arena.malloc(Long.BYTES) : arena.root());
+            arena.putLong(arena.root(), VALUES.incrementAndGet());
+            arena.flush();
+        });
     }
 
     private static Stream<ContractRow> unreplicatedOnly(Backing backing) {
@@ -102,14 +119,7 @@ record ContractRow(String type, Backing backing, String setting, Opening opening
                     lock.unlock();
                 }
             });
-        }), new ContractRow("arena", backing, "ArenaBuilder.timeout", (client, name, _) -> {
-            RemoteArena arena = client.arena().named(name).residentBytes(64 << 10).open();
-            return new Opened(arena, () -> {
-                arena.setRoot(arena.root() == 0 ? arena.malloc(Long.BYTES) : arena.root());
-                arena.putLong(arena.root(), VALUES.incrementAndGet());
-                arena.flush();
-            });
-        }));
+        }), new ContractRow("arena", backing, "ArenaBuilder.timeout", (client, name, _) -> arena(client.arena().named(name))));
     }
 
     Opened open(Leasehold client, String name) {

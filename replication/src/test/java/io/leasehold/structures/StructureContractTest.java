@@ -129,11 +129,11 @@ final class StructureContractTest {
 
     /// A client has one handle of a lock, and an arena has one opener. Neither shares the names of the other kinds.
     static Stream<ContractRow> sharedRows() {
-        return rows().filter(row -> !row.is("lock", "arena"));
+        return rows().filter(row -> !row.is("lock", "arena", "replicated-arena"));
     }
 
     static Stream<ContractRow> rowsWithCodecs() {
-        return rows().filter(row -> row.is("map", "cache", "queue", "work-queue", "sorted-map"));
+        return rows().filter(row -> row.is("map", "cache", "queue", "work-queue", "sorted-map", "priority-queue", "graph"));
     }
 
     static Stream<ContractRow> rowsWithUpdates() {
@@ -141,7 +141,7 @@ final class StructureContractTest {
     }
 
     static Stream<ContractRow> rowsWithFutures() {
-        return rows().filter(row -> row.is("map", "cache", "queue"));
+        return rows().filter(row -> row.is("map", "cache", "queue", "object"));
     }
 
     @Test
@@ -165,12 +165,13 @@ final class StructureContractTest {
             opened.write().run();
             if (row.is("lock")) {
                 client.lock(name).lock();
-            } else if (row.is("arena")) {
+            } else if (row.is("arena", "replicated-arena")) {
                 opened.handle().close();
             }
             StructureInfo info = client.describe(name).orElseThrow();
             assertThat(info.type()).isEqualTo(row.type());
-            assertThat(info.kind()).hasToString(Map.of("flag", "other", "cache", "other", "work-queue", "other", "arena", "memory")
+            assertThat(info.kind()).hasToString(Map.of("flag", "other", "cache", "other", "work-queue", "other", "arena", "memory",
+                    "priority-queue", "object", "graph", "object", "replicated-arena", "object")
                     .getOrDefault(row.type(), row.type()));
             assertThat(info.replicas()).isEqualTo(row.backing() == Backing.REPLICATED ? 1 : 0);
             assertThat(info.parts().isEmpty()).isNotEqualTo(row.is("arena"));
@@ -335,7 +336,7 @@ final class StructureContractTest {
     void droppedHandlesGo() {
         Map<String, WeakReference<?>> left = new HashMap<>();
         List<Leasehold> clients = new ArrayList<>();
-        rows().filter(row -> !row.is("arena")).forEach(row -> {
+        rows().filter(row -> !row.is("arena", "replicated-arena")).forEach(row -> {
             Pacing pacing = new Skipping();
             row.open(client(row.backing(), pacing), name + row.type()).write().run();
             left.put("the store of " + row, new WeakReference<>(pacing));

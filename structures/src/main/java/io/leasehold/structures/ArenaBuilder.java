@@ -11,6 +11,7 @@ import io.leasehold.structures.internal.arena.Nodes;
 import io.leasehold.structures.internal.arena.PagedMemory;
 import io.leasehold.structures.internal.arena.Pages;
 import io.leasehold.structures.internal.arena.PrivateFrames;
+import io.leasehold.structures.internal.arena.ReplicatedStore;
 import io.leasehold.structures.internal.arena.Store;
 import io.leasehold.structures.internal.arena.TemporaryStore;
 import io.leasehold.structures.internal.type.HandleSettings;
@@ -46,6 +47,19 @@ public final class ArenaBuilder {
         return this;
     }
 
+    /// Keeps a new named arena on so many durable nodes. What [RemoteArena#flush] has returned for then survives a minority of them, and
+    /// the restart of all. Without this, the builder finds a replicated arena by its name.
+    public ArenaBuilder replicas(int count) {
+        settings = settings.withReplicas(count);
+        return this;
+    }
+
+    /// See [MapBuilder#replicasOn].
+    public ArenaBuilder replicasOn(int... nodes) {
+        settings = settings.on(nodes);
+        return this;
+    }
+
     /// Limits the local cache, to between 64 KiB and 64 GiB. The limit is rounded down to pages of 4 KiB.
     public ArenaBuilder residentBytes(long limit) {
         Preconditions.checkArgument(limit >= RESIDENT_BYTES_MIN && limit <= Pages.SPACE_BYTES,
@@ -78,14 +92,18 @@ public final class ArenaBuilder {
     /// @throws IllegalArgumentException if the name belongs to other memory, or the arena's records are damaged
     /// @throws UnsupportedOperationException if native pointers were asked for and the system has no userfaultfd
     public RemoteArena open() {
+        Preconditions.checkArgument(name != null || settings.replicas() == 0, "an arena with replicas needs a name");
         int residentPages = (int) (residentBytes / Pages.BYTES);
         Frames frames = onFaultFailure == null ? new PrivateFrames(residentPages) : MappedFrames.open();
         // What has to be closed if the next step fails.
         Runnable undo = frames::close;
         try {
-            Opener home = name == null ? opener : opener.home(AccessPolicy.Kind.NAMED, name, settings.timeout());
+            boolean isReplicated = name != null && (settings.replicas() > 0 || ReplicatedStore.exists(opener, name, settings.timeout()));
+            Opener home = name == null || isReplicated ? opener : opener.home(AccessPolicy.Kind.NAMED, name, settings.timeout());
             Nodes nodes = new Nodes(home.session(), settings.timeout(), opener.pacing());
-            Store store = name == null ? new TemporaryStore(nodes) : NamedStore.open(nodes, name, opener.pacing().random());
+            Store<?> store = name == null ? new TemporaryStore(nodes)
+                    : isReplicated ? ReplicatedStore.open(nodes, opener, name, settings)
+                    : NamedStore.open(nodes, name, opener.pacing().random());
             undo = () -> {
                 frames.close();
                 store.close();

@@ -23,6 +23,9 @@ import io.leasehold.structures.internal.replicated.protocol.Spec;
 import io.leasehold.structures.internal.retry.Retry;
 import io.leasehold.structures.internal.retry.SystemSources;
 import io.leasehold.structures.internal.retry.TimeLimit;
+import io.leasehold.structures.internal.sorted.GraphType;
+import io.leasehold.structures.internal.sorted.ObjectKind;
+import io.leasehold.structures.internal.sorted.PriorityQueueType;
 import io.leasehold.structures.internal.sorted.SortedMapType;
 import io.leasehold.structures.internal.type.Description;
 import io.leasehold.structures.internal.type.Opener;
@@ -154,6 +157,18 @@ public final class Leasehold implements AutoCloseable {
                 store -> new RemoteSortedMap<>(own(new ReplicatedObject<>(store, new SortedMapType())), keys, values));
     }
 
+    /// Begins to open the [RemotePriorityQueue] `name`.
+    public <E> ObjectBuilder<RemotePriorityQueue<E>> priorityQueue(String name, Codec<E> elements) {
+        return new ObjectBuilder<>(this, ObjectKind.PRIORITY_QUEUE.withKeys(name, elements),
+                store -> new RemotePriorityQueue<>(own(new ReplicatedObject<>(store, new PriorityQueueType())), elements));
+    }
+
+    /// Begins to open the [RemoteGraph] `name`.
+    public <V> ObjectBuilder<RemoteGraph<V>> graph(String name, Codec<V> vertices) {
+        return new ObjectBuilder<>(this, ObjectKind.GRAPH.withKeys(name, vertices),
+                store -> new RemoteGraph<>(own(new ReplicatedObject<>(store, new GraphType())), vertices));
+    }
+
     /// Begins to open a [RemoteArena]. The client closes it, and so flushes it, unless the caller does so first.
     public ArenaBuilder arena() {
         return new ArenaBuilder(opener, arena -> {
@@ -270,8 +285,9 @@ public final class Leasehold implements AutoCloseable {
         locks.values().forEach(lock -> all.add(lock::close));
         // A stream of the set itself would fail if another thread opened a handle now.
         new ArrayList<>(handles).stream().sorted(Comparator.comparing(handle -> !(handle instanceof RemoteQueue))).forEach(all::add);
-        opener.shares().addClosers(all);
+        // A replicated arena flushes through its share.
         all.addAll(arenas);
+        opener.shares().addClosers(all);
         all.add(closeRest::run);
         List<Throwable> failures = new ArrayList<>();
         for (AutoCloseable each : all) {

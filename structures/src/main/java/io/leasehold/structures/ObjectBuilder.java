@@ -10,7 +10,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.Function;
 
-/// Opens a [ReplicatedObject] or a [RemoteSortedMap] of a [Leasehold] client. Not thread-safe.
+/// Opens a [ReplicatedObject], a [RemoteSortedMap], a [RemotePriorityQueue] or a [RemoteGraph]. Not thread-safe.
 ///
 /// @param <H> the handle
 public final class ObjectBuilder<H> {

@@ -3,6 +3,7 @@ package io.leasehold.structures;
 import java.io.DataInput;
 import java.io.DataOutput;
 import java.io.IOException;
+import java.util.Optional;
 
 /// The code of a [ReplicatedObject]: a deterministic state machine that each replica runs on its Java heap.
 ///
@@ -36,10 +37,18 @@ public interface ObjectType<S, O, R> {
     default void check(S state, O operation) {
     }
 
-    /// Runs an operation or a query. If it throws an exception, what it has changed so far stays, on all replicas alike.
+    /// Makes a change atomic. It runs between [#check] and [#apply], changes nothing, and returns what restores all that `change` may
+    /// touch. If that throws, or its result cannot be encoded, the node runs the action, and the caller learns that nothing happened. This
+    /// gives a failed operation in the log another meaning, so a type that is in use needs another [#name] for it.
+    default Optional<Runnable> prepareUndo(S state, O change) {
+        return Optional.empty();
+    }
+
+    /// Runs an operation or a query. If it throws an exception and has no [undo][#prepareUndo], what it has changed so far stays, on all
+    /// replicas alike.
     R apply(S state, O operation);
 
-    /// Whether an operation only reads. The leader alone runs such a query, beside other queries but never beside a change.
+    /// Whether an operation only reads. The leader alone runs such a query, beside other queries and as [#mayRunBeside] allows.
     default boolean isQuery(O operation) {
         return false;
     }
@@ -47,6 +56,11 @@ public interface ObjectType<S, O, R> {
     /// Whether two changes may run in either order or at the same time, on different threads. In every state they must then leave the same
     /// state and have the same results, also if one of them throws halfway.
     default boolean commute(O first, O second) {
+        return false;
+    }
+
+    /// Whether a query has the same result before, during and after a change, in every state. Neither then waits for the other.
+    default boolean mayRunBeside(O query, O change) {
         return false;
     }
 

@@ -8,6 +8,10 @@ import io.leasehold.structures.internal.arena.FaultHandler;
 import io.leasehold.structures.internal.arena.NamedStore;
 import io.leasehold.structures.internal.arena.PagedMemory;
 import io.leasehold.structures.internal.arena.Pages;
+import io.leasehold.structures.internal.arena.ReplicatedStore;
+import io.leasehold.structures.internal.retry.TimeLimit;
+import io.leasehold.structures.internal.sorted.ObjectKind;
+import io.leasehold.structures.internal.type.Opener;
 import java.lang.foreign.MemorySegment;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -47,13 +51,18 @@ public final class RemoteArena implements AutoCloseable {
         return Leasehold.on(session).arena();
     }
 
-    /// Frees the named arena, even if it has lost a part.
+    /// Frees the named arena, even if it has lost a part. A replicated one goes even if it is open.
     ///
     /// @throws io.leasehold.lease.NoSuchNameException if there is none
     /// @throws io.leasehold.lease.LeaseConflictException if it stays open until the default timeout
     /// @throws IllegalArgumentException if the name belongs to other memory
     public static void destroy(Session session, String name) {
-        ArenaType.TYPE.destroy(Leasehold.on(session).opener, name);
+        Opener opener = Leasehold.on(session).opener;
+        if (ReplicatedStore.exists(opener, name, TimeLimit.DEFAULT)) {
+            opener.destroy(ObjectKind.ARENA, name);
+        } else {
+            ArenaType.TYPE.destroy(opener, name);
+        }
     }
 
     /// Allocates a block with unspecified contents, and returns its address, which is a multiple of 16. A size of 0 gets a block too.

@@ -1,12 +1,13 @@
 package io.leasehold.structures;
 
+import io.leasehold.structures.internal.async.AsyncWorkers;
 import io.leasehold.structures.internal.handle.Share;
 import io.leasehold.structures.internal.replicated.ObjectStore;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
 import io.leasehold.structures.internal.retry.RetryBudget;
 import io.leasehold.structures.internal.value.ArrayCodec;
-import java.lang.foreign.MemorySegment;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 
 /// A handle of a replicated and durable object, whose code is an [ObjectType]. Operations are linearizable. Thread-safe.
 ///
@@ -19,6 +20,7 @@ public final class ReplicatedObject<O, R> implements AutoCloseable {
     private final Codec<O> operations;
     private final Codec<R> results;
     private final String what;
+    private final AsyncWorkers workers;
 
     ReplicatedObject(Share<ObjectStore> store, ObjectType<?, O, R> type) {
         this.store = store;
@@ -27,6 +29,7 @@ public final class ReplicatedObject<O, R> implements AutoCloseable {
         operations = type.operations();
         results = type.results();
         what = "an operation on " + spec.kind().noun() + " '" + spec.name() + "'";
+        workers = new AsyncWorkers("'" + spec.name() + "'", store.get().client().timeout(), store.get().client().pacing());
     }
 
     /// The name under which the object was opened.
@@ -45,7 +48,14 @@ public final class ReplicatedObject<O, R> implements AutoCloseable {
     /// @throws io.leasehold.lease.NoSuchNameException if the object was destroyed
     public R apply(O operation) {
         byte[] bytes = ArrayCodec.encode(operations, Objects.requireNonNull(operation, "operation"));
-        return results.decode(MemorySegment.ofArray(store.get().apply(what, bytes, type.isQuery(operation))));
+        return ArrayCodec.decode(results, store.get().apply(what, bytes, type.isQuery(operation)));
+    }
+
+    /// As [#apply], but returns at once. The operation must not be modified until the future completes. Those that are pending together
+    /// happen in any order, and up to 32 are in flight. If `cancel` returns true, the operation has changed nothing, and never will.
+    public CompletableFuture<R> applyAsync(O operation) {
+        return type.isQuery(Objects.requireNonNull(operation, "operation")) ? workers.read(() -> apply(operation))
+                : workers.run(() -> apply(operation));
     }
 
     /// Starts the timeout of an update that takes several operations.
@@ -56,6 +66,7 @@ public final class ReplicatedObject<O, R> implements AutoCloseable {
     /// Closes this handle; the object stays.
     @Override
     public void close() {
+        workers.close();
         store.close();
     }
 

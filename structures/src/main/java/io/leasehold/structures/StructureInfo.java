@@ -2,6 +2,7 @@ package io.leasehold.structures;
 
 import io.leasehold.structures.internal.arena.ArenaType;
 import io.leasehold.structures.internal.inventory.Inventory;
+import io.leasehold.structures.internal.sorted.ObjectKind;
 import io.leasehold.structures.internal.type.Description;
 import java.time.Duration;
 import java.util.List;
@@ -28,7 +29,7 @@ public final class StructureInfo {
         /// A heap that the client cannot open as a structure: a program's own, one that is being created, or a part of a cluster's
         /// structure when the client is connected to that node alone.
         OTHER,
-        /// A [ReplicatedObject].
+        /// A [ReplicatedObject], a [RemotePriorityQueue], a [RemoteGraph] or a replicated [RemoteArena].
         OBJECT,
         /// A [RemoteSortedMap].
         SORTED_MAP;
@@ -52,12 +53,15 @@ public final class StructureInfo {
 
     /// What it is, as far as [Kind] can say: an arena is [Kind#MEMORY], and a kind of a later release is [Kind#OTHER].
     public Kind kind() {
+        if (description.type() instanceof ObjectKind) {
+            return Kind.OBJECT;
+        }
         return Stream.of(Kind.values()).filter(kind -> kind.toString().equals(type())).findAny()
                 .orElse(description.type().equals(ArenaType.TYPE) ? Kind.MEMORY : Kind.OTHER);
     }
 
-    /// What it is: `map`, `queue`, `work-queue`, `counter`, `memory`, `lock`, `arena`, `object`, `sorted-map` or `other`.
-    /// Later releases add more.
+    /// What it is: `map`, `queue`, `work-queue`, `counter`, `memory`, `lock`, `arena`, `object`, `sorted-map`, `cache`, `priority-queue`,
+    /// `graph`, `replicated-arena` or `other`. Later releases add more.
     public String type() {
         return description.type().name();
     }

@@ -3,9 +3,10 @@ package io.leasehold.replication.objects;
 import com.google.common.base.Ascii;
 import com.google.common.base.Preconditions;
 import com.google.common.base.Throwables;
-import com.google.common.util.concurrent.Uninterruptibles;
+import com.google.common.collect.Lists;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.ObjectType;
+import io.leasehold.structures.internal.replicated.LibraryType;
 import io.leasehold.structures.internal.replicated.TimedState;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
 import io.leasehold.structures.internal.replicated.protocol.Edit;
@@ -15,20 +16,19 @@ import java.io.DataInput;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
-import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.ReadWriteLock;
-import java.util.concurrent.locks.ReentrantReadWriteLock;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 
 /// One replica's state of an object, with the code that works on it. One thread at a time applies and captures, and any may query.
@@ -40,22 +40,26 @@ public final class Instance<S, O, R> {
     private static final int DETAIL_LENGTH_MAX = 500;
     /// Less than a client waits before it asks again.
     private static final Duration QUERY_WAIT = Duration.ofSeconds(1);
+    /// For shorter changes, comparing them and waking threads takes longer than running them in order.
+    private static final long PARALLEL_NANOS_MIN = 20_000;
+    private static final int AVERAGED_ENTRIES = 16;
 
     private final ObjectType<S, O, R> type;
     private final Codec<O> operations;
     private final Codec<R> results;
     private final S state;
     private final Workers workers;
-    /// Queries see the state between entries only.
-    private final ReadWriteLock lock = new ReentrantReadWriteLock();
+    private final Schedule<O> schedule = new Schedule<>(this::mayRunBeside);
     /// Each object has its own, so that queries which never return starve no other.
     private final ExecutorService queries = Workers.pool(Math.max(2, Runtime.getRuntime().availableProcessors()));
     private final AtomicLong finished = new AtomicLong();
+    /// What a change has lately taken. Those of a user's type count as long until they have shown otherwise.
+    private volatile long changeNanos;
     private volatile long sizeBytes;
     private volatile boolean isAbandoned;
     private volatile Outlook outlook = new Outlook(Long.MAX_VALUE, true, true);
 
-    /// What a [TimedState] said after the last entry, for threads that do not hold the lock.
+    /// What a [TimedState] said after the last entry, for other threads.
     private record Outlook(long dueMicros, boolean isFirstReady, boolean isSecondReady) {
     }
 
@@ -69,6 +73,7 @@ public final class Instance<S, O, R> {
         this.workers = workers;
         operations = type.operations();
         results = type.results();
+        changeNanos = type instanceof LibraryType ? 0 : 100 * PARALLEL_NANOS_MIN;
         measure();
     }
 
@@ -131,31 +136,37 @@ public final class Instance<S, O, R> {
     ///
     /// @param roomBytes how long those that may grow can be together; the others are refused
     public List<Answer> apply(List<byte[]> requests, long roomBytes, long timeMicros) throws ExecutionException {
-        AtomicBoolean isBlocked = new AtomicBoolean(true);
-        return workers.supervise(() -> {
-            lock.writeLock().lock();
+        AtomicBoolean isBlocked = new AtomicBoolean();
+        Callable<List<Answer>> entry = () -> {
             try {
+                Answer[] answers = new Answer[requests.size()];
+                List<Step<O>> steps = admit(requests, roomBytes, answers);
+                isBlocked.set(true);
+                schedule.beginEntry(Lists.transform(steps, Step::operation));
                 isBlocked.set(false);
                 if (state instanceof TimedState timed) {
                     timed.advance(timeMicros);
                 }
-                return applyLocked(requests, roomBytes);
+                run(steps, answers);
+                measure();
+                return List.of(answers);
             } catch (Exception | Error e) {
-                // This comes before the unlock, so no query sees what the failure has left.
+                // This comes before the end of the entry, so no query sees what the failure has left.
                 abandon();
                 throw e;
             } finally {
-                lock.writeLock().unlock();
+                schedule.endEntry();
             }
-        }, finished::get, isBlocked::get);
+        };
+        return type instanceof LibraryType ? Workers.runHere(entry) : workers.supervise(entry, finished::get, isBlocked::get);
     }
 
-    private List<Answer> applyLocked(List<byte[]> requests, long roomBytes) {
-        Answer[] answers = new Answer[requests.size()];
+    /// Decodes the operations, and answers those for which there is no room.
+    private List<Step<O>> admit(List<byte[]> requests, long roomBytes, Answer[] answers) {
         List<Step<O>> steps = new ArrayList<>();
         long leftBytes = roomBytes;
         for (int i = 0; i < answers.length; i++) {
-            O operation = operations.decode(MemorySegment.ofArray(requests.get(i)));
+            O operation = ArrayCodec.decode(operations, requests.get(i));
             long neededBytes = type.mayGrow(operation) ? Math.max(1, requests.get(i).length) : 0;
             if (neededBytes > Math.max(0, leftBytes)) {
                 answers[i] = new Answer.Full();
@@ -164,14 +175,34 @@ public final class Instance<S, O, R> {
                 steps.add(new Step<>(i, operation));
             }
         }
-        Consumer<Step<O>> run = step -> answers[step.index] = change(step.operation);
-        if (workers.isSerial()) {
+        return steps;
+    }
+
+    private void run(List<Step<O>> steps, Answer[] answers) {
+        LongAdder nanos = new LongAdder();
+        Consumer<Step<O>> run = step -> {
+            long startNanos = workers.nanos();
+            answers[step.index] = change(step.operation);
+            nanos.add(workers.nanos() - startNanos);
+        };
+        long usualNanos = changeNanos;
+        if (workers.isSerial() || usualNanos < PARALLEL_NANOS_MIN) {
             steps.forEach(run);
         } else {
             Waves.of(steps, this::commute).forEach(wave -> workers.runAll(wave, run));
         }
-        measure();
-        return List.of(answers);
+        if (steps.size() > 1) {
+            changeNanos = usualNanos + (nanos.sum() / steps.size() - usualNanos) / AVERAGED_ENTRIES;
+        }
+    }
+
+    private boolean mayRunBeside(O query, O change) {
+        try {
+            return !workers.isSerial() && type.mayRunBeside(query, change);
+        } catch (Exception | Error e) {
+            LOG.log(Level.DEBUG, "a query runs apart from a change, because their type cannot compare them", e);
+            return false;
+        }
     }
 
     private boolean commute(Step<O> first, Step<O> second) {
@@ -186,14 +217,18 @@ public final class Instance<S, O, R> {
     private Answer change(O operation) {
         Preconditions.checkState(!isAbandoned, "the state was abandoned");
         boolean hasBegun = false;
+        Optional<Runnable> undo = Optional.empty();
         try {
             type.check(state, operation);
+            undo = Objects.requireNonNull(type.prepareUndo(state, operation), "the undo is null");
             hasBegun = true;
             return encode(type.apply(state, operation));
         } catch (Exception e) {
             // An Error is no result, even if the type has wrapped it.
             Throwables.getCausalChain(e).forEach(cause -> Throwables.throwIfInstanceOf(cause, Error.class));
-            return failed(e, hasBegun);
+            // An undo that throws suspends the object, which would otherwise show what its type has promised to hide.
+            undo.ifPresent(Runnable::run);
+            return failed(e, hasBegun && undo.isEmpty());
         } finally {
             finished.incrementAndGet();
         }
@@ -215,27 +250,28 @@ public final class Instance<S, O, R> {
         return Ascii.truncate(thrown.toString(), DETAIL_LENGTH_MAX, "...");
     }
 
-    /// Runs a query in the background. The answer is `Unsure` if the client should ask again. One that is cancelled in time does not run.
+    /// Runs a query, in the background unless it is the library's and need not wait. The answer is `Unsure` if the client should ask again.
+    /// One that is cancelled in time does not run.
     public CompletableFuture<Answer> query(byte[] request) {
-        return CompletableFuture.supplyAsync(() -> {
-            if (isAbandoned || !Uninterruptibles.tryLockUninterruptibly(lock.readLock(), QUERY_WAIT)) {
-                return new Answer.Unsure();
-            }
-            try {
-                return isAbandoned ? new Answer.Unsure() : queryLocked(request);
-            } finally {
-                lock.readLock().unlock();
-            }
-        }, queries);
+        Answer answer = type instanceof LibraryType ? query(request, Duration.ZERO) : new Answer.Unsure();
+        return answer instanceof Answer.Unsure ? CompletableFuture.supplyAsync(() -> query(request, QUERY_WAIT), queries)
+                : CompletableFuture.completedFuture(answer);
     }
 
-    private Answer queryLocked(byte[] request) {
+    private Answer query(byte[] request, Duration wait) {
         try {
-            O operation = operations.decode(MemorySegment.ofArray(request));
+            O operation = ArrayCodec.decode(operations, request);
             // A change would otherwise pass the policy as a read, and reach one replica alone.
             Preconditions.checkArgument(type.isQuery(operation), "the client takes a change for a query");
-            type.check(state, operation);
-            return encode(type.apply(state, operation));
+            try (var reader = isAbandoned ? null : schedule.tryRead(operation, wait)) {
+                if (reader == null || isAbandoned) {
+                    return new Answer.Unsure();
+                }
+                type.check(state, operation);
+                Answer answer = encode(type.apply(state, operation));
+                // A change beside it may have met an Error, and broken what both share.
+                return isAbandoned ? new Answer.Unsure() : answer;
+            }
         } catch (Exception | Error e) {
             // A query has changed nothing, however it fails.
             return failed(e, false);
@@ -247,13 +283,10 @@ public final class Instance<S, O, R> {
         CompletableFuture<ObjectType.Snapshot> taken = new CompletableFuture<>();
         try {
             return workers.supervise(() -> {
-                // If the applier has given up on this, the lock still keeps it from changing the state.
-                lock.readLock().lock();
-                try {
+                // If the applier has given up on this, the schedule still keeps it from changing the state.
+                try (var _ = Objects.requireNonNull(schedule.tryRead(null, QUERY_WAIT), "the state is being changed")) {
                     taken.complete(Objects.requireNonNull(type.snapshot(state), "the snapshot is null"));
                     return taken.join();
-                } finally {
-                    lock.readLock().unlock();
                 }
             }, () -> 0);
         } catch (ExecutionException e) {

@@ -4,7 +4,7 @@ import com.google.common.base.Preconditions;
 import io.leasehold.structures.ObjectType;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
-import java.lang.foreign.MemorySegment;
+import io.leasehold.structures.internal.value.ArrayCodec;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -15,6 +15,7 @@ import java.util.ServiceConfigurationError;
 import java.util.ServiceLoader;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /// What the objects of one node share: their types, their threads and their part of the Java heap. Thread-safe.
@@ -33,20 +34,20 @@ public final class ObjectHost implements AutoCloseable {
 
     /// @param stallMax how long the code of a type may run without finishing an operation
     /// @throws IllegalArgumentException if two types have the same names
-    public ObjectHost(List<ObjectType<?, ?, ?>> all, int threads, Duration stallMax, long heapBytesMax) {
+    public ObjectHost(List<ObjectType<?, ?, ?>> all, int threads, Duration stallMax, long heapBytesMax, LongSupplier clock) {
         for (ObjectType<?, ?, ?> type : all) {
             ObjectType<?, ?, ?> rival = types.put(Spec.signature(type), type);
             Preconditions.checkArgument(rival == null, "the object types %s and %s have the same name, %s", type.getClass().getName(),
                     rival == null ? "" : rival.getClass().getName(), type.name());
         }
         this.heapBytesMax = heapBytesMax;
-        workers = new Workers(threads, stallMax);
+        workers = new Workers(threads, stallMax, clock);
     }
 
     /// A host of the types on the class path.
     ///
     /// @throws IllegalArgumentException if one cannot be loaded, or [#THREADS] is out of range
-    public static ObjectHost load() {
+    public static ObjectHost load(LongSupplier clock) {
         String wanted = System.getProperty(THREADS, String.valueOf(Math.min(THREADS_MAX, Runtime.getRuntime().availableProcessors())));
         int threads = wanted.matches("[0-9]{1,4}") ? Integer.parseInt(wanted) : 0;
         Preconditions.checkArgument(threads >= 1 && threads <= THREADS_MAX, "%s is '%s', and must be 1 to %s", THREADS, wanted,
@@ -54,7 +55,7 @@ public final class ObjectHost implements AutoCloseable {
         try {
             List<ObjectType<?, ?, ?>> found = new ArrayList<>();
             ServiceLoader.load(ObjectType.class).forEach(found::add);
-            return new ObjectHost(found, threads, STALL_MAX, Runtime.getRuntime().maxMemory() / HEAP_PART);
+            return new ObjectHost(found, threads, STALL_MAX, Runtime.getRuntime().maxMemory() / HEAP_PART, clock);
         } catch (ServiceConfigurationError | LinkageError e) {
             throw new IllegalArgumentException("an object type on the class path cannot be loaded: " + e, e);
         }
@@ -102,7 +103,7 @@ public final class ObjectHost implements AutoCloseable {
     }
 
     private static <O> boolean mayGrow(ObjectType<?, O, ?> type, byte[] bytes) {
-        O operation = type.operations().decode(MemorySegment.ofArray(bytes));
+        O operation = ArrayCodec.decode(type.operations(), bytes);
         Preconditions.checkArgument(!type.isQuery(operation), "the client takes a query for a change");
         return type.mayGrow(operation);
     }

@@ -37,10 +37,12 @@ final class Workers {
 
     private final int threads;
     private final Duration stallMax;
+    private final LongSupplier clock;
     private final ExecutorService supervised = Executors.newCachedThreadPool(THREADS);
     private final ThreadPoolExecutor assistants;
 
-    Workers(int threads, Duration stallMax) {
+    Workers(int threads, Duration stallMax, LongSupplier clock) {
+        this.clock = clock;
         this.threads = threads;
         this.stallMax = stallMax;
         assistants = pool(Math.max(1, threads - 1));
@@ -51,6 +53,19 @@ final class Workers {
         ThreadPoolExecutor pool = new ThreadPoolExecutor(size, size, IDLE_SECONDS, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), THREADS);
         pool.allowCoreThreadTimeOut(true);
         return pool;
+    }
+
+    long nanos() {
+        return clock.getAsLong();
+    }
+
+    /// As [#supervise], for a task that is known to return.
+    static <T> T runHere(Callable<T> task) throws ExecutionException {
+        try {
+            return task.call();
+        } catch (Exception | Error e) {
+            throw new ExecutionException(e);
+        }
     }
 
     boolean isSerial() {

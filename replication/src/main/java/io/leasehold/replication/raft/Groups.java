@@ -2,6 +2,7 @@ package io.leasehold.replication.raft;
 
 import com.google.common.base.Throwables;
 import com.google.common.collect.Sets;
+import com.google.common.util.concurrent.Futures;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.replication.disk.Damage;
@@ -29,6 +30,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
@@ -48,6 +50,7 @@ import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.storage.RaftStorage;
+import org.apache.ratis.util.LifeCycle;
 import org.jspecify.annotations.Nullable;
 
 /// The Raft groups of a node. One thread starts, reconfigures and stops them, and any may use the other methods.
@@ -55,6 +58,8 @@ public final class Groups implements AutoCloseable {
     private static final System.Logger LOG = System.getLogger(Groups.class.getName());
     /// For so long after a replica has started, first elections come quickly.
     private static final Duration HURRY = Duration.ofSeconds(1);
+    /// Ratis does not tell when a single group has started.
+    private static final Duration START_POLL = Duration.ofMillis(10);
     private static final Duration RESIGN_TIMEOUT = Duration.ofSeconds(2);
     /// A follower gets the leadership only if it lacks fewer entries, since the group takes no writes until it has them.
     private static final long HANDOVER_LAG_MAX = 64;
@@ -76,9 +81,7 @@ public final class Groups implements AutoCloseable {
     private final Map<Integer, Integer> hopelessRounds = new HashMap<>();
     private long startedNanos;
 
-    /// Starts the groups that the directory has.
-    ///
-    /// @throws UncheckedIOException if their files are damaged
+    /// Finds the groups that the directory has; [#start] must follow.
     public Groups(DataDirectory data, Peers peers, Surroundings node) {
         RatisLog.install();
         this.data = data;
@@ -92,14 +95,36 @@ public final class Groups implements AutoCloseable {
         } catch (IOException e) {
             throw failure(e);
         }
-        try {
+    }
+
+    /// Loads the groups in parallel, and returns when all run. Each takes messages and requests as soon as it is ready.
+    ///
+    /// @throws UncheckedIOException if their files are damaged
+    public void start() {
+        FutureTask<Boolean> loading = new FutureTask<>(() -> {
             server.start();
-            for (RaftGroupId id : server.getGroupIds()) {
-                serve(Names.group(id));
+            return true;
+        });
+        Thread loader = Threads.daemon("leasehold-groups").start(loading);
+        try {
+            while (loader.isAlive()) {
+                Uninterruptibles.joinUninterruptibly(loader, START_POLL);
+                serveEach(division -> division.getInfo().getLifeCycleState() == LifeCycle.State.RUNNING);
             }
-        } catch (IOException | RuntimeException e) {
+            boolean _ = Futures.getDone(loading);
+            serveEach(_ -> true);
+        } catch (IOException | ExecutionException | RuntimeException e) {
+            Uninterruptibles.joinUninterruptibly(loader);
             close();
             throw failure(e);
+        }
+    }
+
+    private void serveEach(Predicate<RaftServer.Division> isReady) throws IOException {
+        for (RaftGroupId id : server.getGroupIds()) {
+            if (!running.containsKey(Names.group(id)) && isReady.test(server.getDivision(id))) {
+                serve(Names.group(id));
+            }
         }
     }
 

@@ -172,10 +172,12 @@ public final class Replica extends BaseStateMachine {
             discard();
             Machine fresh = new Machine(group == Place.CATALOGUE.group() ? new Catalogue()
                     : new Structures(node.tables(), node.objects()));
+            // An authority in the snapshot was proposed before that existed, so the time of loading counts towards the wait for it.
+            long startNanos = node.clock().getAsLong();
             TermIndex position = snapshots().load(fresh);
             if (position != null) {
                 setLastAppliedTermIndex(position);
-                authorisedNanos = OptionalLong.of(node.clock().getAsLong());
+                authorisedNanos = OptionalLong.of(startNanos);
             }
             machine = fresh;
         } finally {

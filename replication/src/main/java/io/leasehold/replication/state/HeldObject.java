@@ -195,7 +195,7 @@ public final class HeldObject extends Held {
         return answers;
     }
 
-    /// Runs a query on the state as it is between two entries. The caller must know that this replica is up to date.
+    /// Runs a query. The caller must know that this replica is up to date.
     public CompletableFuture<Answer> query(byte[] operation) {
         if (!loaded.isEmpty()) {
             return CompletableFuture.completedFuture(new Answer.Failed(false, UNFINISHED));

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 final class WorkersTest {
     private static final Duration WAIT = Duration.ofSeconds(30);
 
-    private final Workers workers = new Workers(2, WAIT);
+    private final Workers workers = new Workers(2, WAIT, () -> 0);
 
     private WeakReference<Object> runWave() {
         Object item = new Object();

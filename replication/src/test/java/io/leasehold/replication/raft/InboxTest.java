@@ -70,10 +70,11 @@ final class InboxTest {
         data = DataDirectory.open(root, 0, random);
         data.update(identity -> identity.asFounder(List.of(0, 1, 2)));
         groups = new Groups(data, new Peers(Peers.Seeds.of(client.session()), System::nanoTime),
-                new Surroundings(new Tables(client.session(), SystemSources.PACING, random, _ -> { }), ObjectHost.load(),
+                new Surroundings(new Tables(client.session(), SystemSources.PACING, random, _ -> { }), ObjectHost.load(() -> 0),
                         System::nanoTime,
                         InstantSource.system(), random, _ -> 0, new Timeouts(Duration.ofSeconds(30)), () -> 700, () -> Condition.WELL,
                         failure::complete));
+        groups.start();
         groups.ensure(GROUP, IntStream.range(0, 3).mapToObj(node -> new Layout.Member(node, 0, "", 0, false)).toList());
     }
 

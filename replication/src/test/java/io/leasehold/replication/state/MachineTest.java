@@ -45,7 +45,7 @@ final class MachineTest {
 
     private final Leasehold client = Leasehold.embedded();
     private final Tables tables = new Tables(client.session(), SystemSources.PACING, new Random(RunSeed.value()), _ -> { });
-    private final ObjectHost host = ObjectHost.load();
+    private final ObjectHost host = ObjectHost.load(System::nanoTime);
     private Machine machine = new Machine(new Structures(tables, host));
     private long index;
     private long timeMicros = 1;

@@ -32,6 +32,7 @@ import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
@@ -53,13 +54,16 @@ final class ObjectMachineTest {
     @AutoClose
     private static final Leasehold CLIENT = Leasehold.embedded();
     private final Tables tables = new Tables(CLIENT.session(), SystemSources.PACING, new Random(RunSeed.value()), _ -> { });
+    private final AtomicLong nanos = new AtomicLong();
+    private long changeNanos = 1_000_000;
     private Machine machine = machine(Duration.ofMinutes(1), LEDGER);
     private long roomBytes = 1 << 30;
     private long timeMicros = 1;
     private long lanes;
 
     private Machine machine(Duration stallMax, ObjectType<?, ?, ?>... types) {
-        return new Machine(new Structures(tables, new ObjectHost(List.of(types), 4, stallMax, Long.MAX_VALUE)));
+        return new Machine(new Structures(tables, new ObjectHost(List.of(types), 4, stallMax, Long.MAX_VALUE,
+                () -> nanos.addAndGet(changeNanos))));
     }
 
     @BeforeEach
@@ -141,6 +145,50 @@ final class ObjectMachineTest {
     @Test
     void operationsThatCommuteRunAtTheSameTime() {
         assertThat(run(Step.of(Verb.MEET, 0), Step.of(Verb.MIX, 0), Step.of(Verb.MEET, 1))).containsExactly(1L, 32L, 1L);
+    }
+
+    @Test
+    void shortOperationsAreNotCompared_untilTheyGrowLong() {
+        changeNanos = 100;
+        for (int entry = 0; entry < 100; entry++) {
+            run(Step.of(Verb.MIX, 2), Step.of(Verb.MIX, 3));
+        }
+        int comparisons = Ledger.COMPARISONS.get();
+        changeNanos = 1_000_000;
+
+        run(Step.of(Verb.MIX, 2), Step.of(Verb.MIX, 3));
+
+        assertThat(Ledger.COMPARISONS).hasValue(comparisons);
+        assertThat(run(Step.of(Verb.MEET, 0), Step.of(Verb.MEET, 1))).containsExactly(1L, 1L);
+    }
+
+    @Test
+    void aQueryRunsThroughTheEntriesThatDoNotAffectIt() {
+        CompletableFuture<Answer> slow = object().query(ArrayCodec.encode(STEPS, Step.of(Verb.STALL_QUERY, 0)));
+        Await.until(Duration.ofMinutes(1), "the query runs", Ledger.STALLED::hasQueuedThreads);
+
+        assertThat(List.of(run(Step.of(Verb.MIX, 1)), run(Step.of(Verb.MIX, 1)))).containsExactly(List.of(1L), List.of(32L));
+
+        Ledger.STALLED.release();
+        assertThat(outcome(slow.join())).isEqualTo(0L);
+    }
+
+    @Test
+    void duringAnEntryOnlyTheQueriesThatItDoesNotAffectBegin() {
+        CompletableFuture<List<Object>> entry = CompletableFuture.supplyAsync(() -> run(Step.of(Verb.MIX, 0), Step.of(Verb.STALL, 0)));
+        Await.until(Duration.ofMinutes(1), "the change runs", Ledger.STALLED::hasQueuedThreads);
+
+        List<Object> results = List.of(query(Step.of(Verb.READ, 1)), query(Step.of(Verb.READ, 0)));
+        Ledger.STALLED.release();
+
+        assertThat(entry.join()).containsExactly(1L, 32L);
+        assertThat(results).containsExactly(0L, new Answer.Unsure());
+    }
+
+    @Test
+    void aChangeWithAnUndoLeavesNothingWhenItThrows() {
+        assertThat(run(Step.of(Verb.MIX, 0), Step.of(Verb.THROW_AND_UNDO, 0), Step.of(Verb.MIX, 0)))
+                .containsExactly(1L, LeaseException.Effect.NONE, 32L);
     }
 
     @Test

@@ -16,7 +16,6 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import java.util.regex.Matcher;
@@ -25,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Keeps an arena in named memory: a [header][Ownership] under the arena's name, and *parts* with random ids under names of their nodes.
 /// Each region is a part, and so is the [Checkpoint], which lies at the header's node.
-public final class NamedStore implements Store {
+public final class NamedStore implements Store<Store.Leasable> {
     private static final System.Logger LOG = System.getLogger(NamedStore.class.getName());
     private static final int RESERVE_BYTES_MIN = 32 << 10;
     private static final Pattern PART = Pattern.compile("(?s)(.+)/(cluster-)?part-[0-9a-f]{16}");
@@ -129,7 +128,7 @@ public final class NamedStore implements Store {
     }
 
     @Override
-    public Memory open(Checkpoint.Part part) {
+    public Leasable open(Checkpoint.Part part) {
         return find(part.node(), part.id());
     }
 
@@ -147,14 +146,19 @@ public final class NamedStore implements Store {
     }
 
     @Override
-    public Memory create(int node) {
-        return create(node, Pages.REGION_BYTES);
+    public Leasable create() {
+        return nodes.anywhere(node -> create(node, Pages.REGION_BYTES));
     }
 
     private NamedPart create(int node, long bytes) {
         // The header's 0 stands for no checkpoint.
         long id = random.nextLong() | 1;
         return new NamedPart(id, nodes.at(node).openOrCreate(partName(id), bytes));
+    }
+
+    @Override
+    public Transfers<Leasable> transfers() {
+        return new LeasedTransfers();
     }
 
     @Override
@@ -173,30 +177,14 @@ public final class NamedStore implements Store {
         List<Long> obsolete = List.copyOf(checkpoints);
         checkpoints.add(part.id);
         committed = new byte[0];
-        publish(part, bytes);
+        nodes.commit(() -> {
+            try (Lease lease = part.acquire().lease()) {
+                lease.write(0, bytes);
+            }
+        }, () -> ownership.commit(part.id));
         committed = bytes;
         checkpoints.removeAll(obsolete);
         obsolete.forEach(id -> free(ownership.node(), partName(id)));
-    }
-
-    private void publish(NamedPart part, byte[] bytes) {
-        AtomicBoolean isInDoubt = new AtomicBoolean();
-        try {
-            nodes.retry(() -> {
-                try (Lease lease = part.acquire().lease()) {
-                    lease.write(0, bytes);
-                }
-                try {
-                    ownership.commit(part.id);
-                } catch (LeaseException e) {
-                    isInDoubt.compareAndSet(false, e.effect() == LeaseException.Effect.UNKNOWN);
-                    throw e;
-                }
-                return part;
-            });
-        } catch (LeaseException e) {
-            throw isInDoubt.get() ? e.afterPartialEffect() : e;
-        }
     }
 
     private NamedPart createCheckpoint(int bytes) {
@@ -236,7 +224,7 @@ public final class NamedStore implements Store {
         }
     }
 
-    private final class NamedPart implements Memory {
+    private final class NamedPart implements Leasable {
         private final long id;
         private final NamedMemory memory;
 

@@ -2,11 +2,13 @@ package io.leasehold.structures.internal.arena;
 
 import com.google.common.collect.Comparators;
 import io.leasehold.lease.AccessDeniedException;
+import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.LeaseConflictException;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.LeaseExpiredException;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.OutcomeUnknownException;
+import io.leasehold.lease.Placement;
 import io.leasehold.lease.Session;
 import io.leasehold.structures.internal.retry.Pacing;
 import io.leasehold.structures.internal.retry.Retry;
@@ -15,6 +17,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.IntFunction;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -54,6 +57,20 @@ public final class Nodes {
         return known;
     }
 
+    /// Creates something at the next node that has room, in one attempt.
+    <T> T anywhere(IntFunction<T> create) {
+        LeaseException failure = NodeUnavailableException.of("the cluster has no memory node", null);
+        for (int node : all().nodes(Placement.anywhere())) {
+            try {
+                return create.apply(node);
+            } catch (CapacityException | NodeUnavailableException e) {
+                // If the live nodes are full, the caller should learn that now, and not wait for a dead one.
+                failure = failure instanceof CapacityException ? failure : e;
+            }
+        }
+        throw failure;
+    }
+
     /// The term of an arena's leases at a node.
     static Duration term(Session at) {
         return Comparators.min(TERM, at.maxTerm());
@@ -80,6 +97,25 @@ public final class Nodes {
             requireIntact();
             return step.get();
         });
+    }
+
+    /// As [#retry], for two steps of which a later opener sees the second. The failure says whether that may have taken effect.
+    void commit(Runnable prepare, Runnable publish) {
+        AtomicBoolean isInDoubt = new AtomicBoolean();
+        try {
+            retry(() -> {
+                prepare.run();
+                try {
+                    publish.run();
+                } catch (LeaseException e) {
+                    isInDoubt.compareAndSet(false, e.effect() == LeaseException.Effect.UNKNOWN);
+                    throw e;
+                }
+                return true;
+            });
+        } catch (LeaseException e) {
+            throw isInDoubt.get() ? e.afterPartialEffect() : e;
+        }
     }
 
     /// Gives the next step the whole timeout, even if one has just timed out.

@@ -43,7 +43,7 @@ final class PageCache {
     }
 
     private final Frames frames;
-    private final Regions regions;
+    private final Regions<?> regions;
     private final BitSet stored;
     private final IntPredicate isAllocated;
     private final ReadAhead readAhead;
@@ -55,7 +55,7 @@ final class PageCache {
     private int hand;
     private long pagesWritten;
 
-    PageCache(Frames frames, int capacity, Regions regions, BitSet stored, IntPredicate isAllocated) {
+    PageCache(Frames frames, int capacity, Regions<?> regions, BitSet stored, IntPredicate isAllocated) {
         this.frames = frames;
         this.regions = regions;
         this.stored = stored;
@@ -222,7 +222,9 @@ final class PageCache {
         int first = window.direction > 0 ? page : page + 1 - run(page, -1, batchPages - upwards + 1, isMissing);
         int count = page - first + upwards;
         makeRoom(count);
-        install(first, window.data(Pages.bytes(first), Pages.bytes(count)), isDirty);
+        MemorySegment data = window.data(Pages.bytes(first), Pages.bytes(count));
+        // The kernel cannot copy from the Java heap.
+        install(first, data.isNative() ? data : staging.asSlice(0, data.byteSize()).copyFrom(data), isDirty);
     }
 
     private boolean isMissing(Window window, int page) {

@@ -22,9 +22,9 @@ public final class PagedMemory implements AutoCloseable {
     /// The pages whose contents their nodes have. All of them are allocated.
     private final BitSet stored = new BitSet();
     private final Nodes nodes;
-    private final Store store;
+    private final Store<?> store;
     private final Frames frames;
-    private final Regions regions;
+    private final Regions<?> regions;
     private final Allocator allocator;
     private final PageCache cache;
     private long root;
@@ -32,13 +32,13 @@ public final class PagedMemory implements AutoCloseable {
     private volatile boolean isClosed;
 
     /// Loads the arena. It takes charge of `store` and `frames` if it succeeds.
-    public PagedMemory(Nodes nodes, Store store, Frames frames, int residentPages) {
+    public PagedMemory(Nodes nodes, Store<?> store, Frames frames, int residentPages) {
         this.nodes = nodes;
         this.store = store;
         this.frames = frames;
         Checkpoint state = store.load();
         root = state.root();
-        regions = new Regions(nodes, store, state.parts());
+        regions = new Regions<>(nodes, store, state.parts());
         allocator = new Allocator(new Allocator.Backing() {
             @Override
             public void claim(int firstPage, int count) {

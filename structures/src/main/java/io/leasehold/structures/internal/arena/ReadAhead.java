@@ -1,6 +1,5 @@
 package io.leasehold.structures.internal.arena;
 
-import io.leasehold.lease.Batch;
 import io.leasehold.lease.LeaseException;
 import java.util.BitSet;
 import java.util.stream.Stream;
@@ -34,12 +33,12 @@ final class ReadAhead {
     }
 
     private final Reader[] readers = Stream.generate(Reader::new).limit(READERS).toArray(Reader[]::new);
-    private final Regions regions;
+    private final Regions<?> regions;
     private final BitSet stored;
     private long misses;
     private long pagesRead;
 
-    ReadAhead(Regions regions, BitSet stored) {
+    ReadAhead(Regions<?> regions, BitSet stored) {
         this.regions = regions;
         this.stored = stored;
     }
@@ -118,9 +117,9 @@ final class ReadAhead {
         int inRegion = page % Pages.PER_REGION;
         int count = Math.min(pages, direction > 0 ? Pages.PER_REGION - inRegion : inRegion + 1);
         int first = direction > 0 ? page : page - count + 1;
-        Batch batch = isPosted ? regions.post(first, count) : regions.read(first, count);
+        Transfers.Reading reading = isPosted ? regions.post(first, count) : regions.read(first, count);
         pagesRead += count;
-        return new Window(first, count, direction, isScan, batch, isPosted);
+        return new Window(first, count, direction, isScan, reading, isPosted);
     }
 
     /// Forgets what was read of a page that is being written back.

@@ -5,17 +5,20 @@ import io.leasehold.lease.Session;
 import java.util.function.Supplier;
 
 /// Where an arena's regions come from, and what outlives its handle. Not thread-safe.
-public interface Store extends AutoCloseable {
+public interface Store<M extends Store.Memory> extends AutoCloseable {
     /// The memory of one region at a node.
     interface Memory {
         int node();
 
         long id();
 
+        void free();
+    }
+
+    /// Memory that the client reaches one-sidedly.
+    interface Leasable extends Memory {
         /// Acquires an exclusive lease on all of it, in one attempt.
         Grant acquire();
-
-        void free();
     }
 
     /// A lease, and the session whose batches can use it.
@@ -26,10 +29,13 @@ public interface Store extends AutoCloseable {
     Checkpoint load();
 
     /// Finds a region of that state.
-    Memory open(Checkpoint.Part part);
+    M open(Checkpoint.Part part);
 
     /// Allocates a region, in one attempt.
-    Memory create(int node);
+    M create();
+
+    /// Makes the way to the pages of its regions.
+    Transfers<M> transfers();
 
     /// Whether a later opener can see what is flushed.
     boolean outlivesHandle();

@@ -7,7 +7,7 @@ import io.leasehold.lease.Session;
 import java.util.function.Supplier;
 
 /// Keeps an arena in session memory, which the nodes free when the client dies.
-public final class TemporaryStore implements Store {
+public final class TemporaryStore implements Store<Store.Leasable> {
     private final Nodes nodes;
 
     public TemporaryStore(Nodes nodes) {
@@ -20,18 +20,20 @@ public final class TemporaryStore implements Store {
     }
 
     @Override
-    public Memory open(Checkpoint.Part part) {
+    public Leasable open(Checkpoint.Part part) {
         throw new IllegalStateException("a temporary arena starts without regions");
     }
 
     @Override
-    public Memory create(int node) {
-        Session at = nodes.at(node);
-        return new SessionMemory(nodes, at, at.allocate(Pages.REGION_BYTES));
+    public Leasable create() {
+        return nodes.anywhere(node -> {
+            Session at = nodes.at(node);
+            return new SessionMemory(nodes, at, at.allocate(Pages.REGION_BYTES));
+        });
     }
 
     /// It stays with the session that allocated it: for a successor, the address would mean other memory.
-    private record SessionMemory(Nodes nodes, Session session, RemoteAddress address) implements Memory {
+    private record SessionMemory(Nodes nodes, Session session, RemoteAddress address) implements Leasable {
         @Override
         public int node() {
             return address.node();
@@ -58,6 +60,11 @@ public final class TemporaryStore implements Store {
                 session.free(address);
             }
         }
+    }
+
+    @Override
+    public Transfers<Leasable> transfers() {
+        return new LeasedTransfers();
     }
 
     @Override

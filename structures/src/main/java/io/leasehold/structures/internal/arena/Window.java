@@ -1,6 +1,5 @@
 package io.leasehold.structures.internal.arena;
 
-import io.leasehold.lease.Batch;
 import io.leasehold.lease.LeaseException;
 import java.lang.foreign.MemorySegment;
 
@@ -12,17 +11,17 @@ final class Window implements AutoCloseable {
     final int direction;
     /// Whether the reader has come a long way in that direction.
     final boolean isScan;
-    private final Batch batch;
+    private final Transfers.Reading reading;
     private boolean isInFlight;
     /// One bit for each page that has not been written back since the READ was posted.
     private long current;
 
-    Window(int firstPage, int count, int direction, boolean isScan, Batch batch, boolean isInFlight) {
+    Window(int firstPage, int count, int direction, boolean isScan, Transfers.Reading reading, boolean isInFlight) {
         this.firstPage = firstPage;
         this.count = count;
         this.direction = direction;
         this.isScan = isScan;
-        this.batch = batch;
+        this.reading = reading;
         this.isInFlight = isInFlight;
         current = -1L >>> (Long.SIZE - count);
     }
@@ -47,7 +46,7 @@ final class Window implements AutoCloseable {
         if (isInFlight) {
             isInFlight = false;
             try {
-                batch.await();
+                reading.await();
             } catch (LeaseException | IllegalStateException _) {
                 current = 0;
             }
@@ -55,12 +54,12 @@ final class Window implements AutoCloseable {
     }
 
     MemorySegment data(long address, long lengthBytes) {
-        return batch.data(0).asSlice(address - Pages.bytes(firstPage), lengthBytes);
+        return reading.data().asSlice(address - Pages.bytes(firstPage), lengthBytes);
     }
 
     @Override
     public void close() {
         await();
-        batch.close();
+        reading.close();
     }
 }

@@ -83,6 +83,10 @@ public final class ClusterClient {
         return peers;
     }
 
+    public TimeLimit timeout() {
+        return timeout;
+    }
+
     public Pacing pacing() {
         return pacing;
     }

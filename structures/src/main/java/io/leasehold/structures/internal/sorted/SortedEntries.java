@@ -21,7 +21,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// One replica of a sorted map. Operations on ranges that do not overlap may run at the same time.
+/// The entries of one replica, by their keys. Operations on ranges that do not overlap may run at the same time.
 public final class SortedEntries {
     /// What an entry takes of the heap besides its bytes: two array headers, a node and its share of the index.
     private static final int OVERHEAD_BYTES = 80;
@@ -41,7 +41,7 @@ public final class SortedEntries {
         return sizeBytes.sum();
     }
 
-    private NavigableMap<byte[], byte[]> within(KeyRange range, boolean isDescending) {
+    NavigableMap<byte[], byte[]> within(KeyRange range, boolean isDescending) {
         if (range.isEmpty()) {
             return Collections.emptyNavigableMap();
         }
@@ -51,13 +51,19 @@ public final class SortedEntries {
         return isDescending ? part.descendingMap() : part;
     }
 
-    private void set(byte[] key, byte @Nullable [] value) {
+    byte @Nullable [] get(byte[] key) {
+        return entries.get(key);
+    }
+
+    /// Writes or removes a key, and returns whether it had a value.
+    boolean set(byte[] key, byte @Nullable [] value) {
         NavigableMap<byte[], Optional<byte[]>> images = before;
         if (images != null) {
             images.putIfAbsent(key, Optional.ofNullable(entries.get(key)));
         }
         byte[] old = value == null ? entries.remove(key) : entries.put(key, value);
         sizeBytes.add(bytesOf(key, value) - bytesOf(key, old));
+        return old != null;
     }
 
     private static long bytesOf(byte[] key, byte @Nullable [] value) {

@@ -1,15 +1,15 @@
 package io.leasehold.structures.internal.sorted;
 
 import io.leasehold.structures.Codec;
-import io.leasehold.structures.ObjectType;
+import io.leasehold.structures.internal.replicated.LibraryType;
 import io.leasehold.structures.internal.replicated.protocol.Edit;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
 import io.leasehold.structures.internal.value.ArrayCodec;
 import java.io.DataInput;
 import java.io.IOException;
 
-/// The type of all sorted maps. Nodes find it and run it like a user's own.
-public final class SortedMapType implements ObjectType<SortedEntries, SortedOperation, SortedResult> {
+/// The type of all sorted maps. Nodes find it like a user's own.
+public final class SortedMapType implements LibraryType<SortedEntries, SortedOperation, SortedResult> {
     /// For the service loader.
     public SortedMapType() {
     }
@@ -26,7 +26,7 @@ public final class SortedMapType implements ObjectType<SortedEntries, SortedOper
 
     @Override
     public Codec<SortedResult> results() {
-        return new ArrayCodec<>(Spec.SORTED_MAP_TYPE.get(2), SortedResult::encode, SortedResult::decode);
+        return SortedResult.CODEC;
     }
 
     @Override
@@ -53,6 +53,11 @@ public final class SortedMapType implements ObjectType<SortedEntries, SortedOper
     @Override
     public boolean commute(SortedOperation first, SortedOperation second) {
         return !first.range().mayOverlap(second.range());
+    }
+
+    @Override
+    public boolean mayRunBeside(SortedOperation query, SortedOperation change) {
+        return commute(query, change);
     }
 
     @Override

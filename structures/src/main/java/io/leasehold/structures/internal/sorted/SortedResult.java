@@ -1,14 +1,23 @@
 package io.leasehold.structures.internal.sorted;
 
+import io.leasehold.structures.Codec;
 import io.leasehold.structures.internal.replicated.protocol.Decoder;
 import io.leasehold.structures.internal.replicated.protocol.Encoder;
+import io.leasehold.structures.internal.replicated.protocol.Spec;
+import io.leasehold.structures.internal.value.ArrayCodec;
 import java.util.List;
 import java.util.Map;
 
-/// The result of a [SortedOperation].
+/// The result of an operation on [SortedEntries].
 ///
 /// @param hasMore whether the range has keys beyond the last of `entries`
 public record SortedResult(long count, List<Map.Entry<byte[], byte[]>> entries, boolean hasMore) {
+    static final Codec<SortedResult> CODEC = new ArrayCodec<>(Spec.SORTED_MAP_TYPE.get(2), SortedResult::encode, SortedResult::decode);
+
+    static SortedResult of(long count) {
+        return new SortedResult(count, List.of(), false);
+    }
+
     public static SortedResult decode(byte[] bytes) {
         return Decoder.read(bytes, in -> new SortedResult(in.i64(), in.list(each -> Map.entry(each.bytes(), each.bytes())), in.bool()));
     }

@@ -16,6 +16,11 @@ public record ArrayCodec<T>(String name, Function<T, byte[]> toBytes, Function<b
         return bytes;
     }
 
+    /// The value of `bytes` by any codec, which may keep them.
+    public static <T> T decode(Codec<T> codec, byte[] bytes) {
+        return codec instanceof ArrayCodec<T> direct ? direct.fromBytes.apply(bytes) : codec.decode(MemorySegment.ofArray(bytes));
+    }
+
     @Override
     public int encodedBytes(T value) {
         return toBytes.apply(value).length;

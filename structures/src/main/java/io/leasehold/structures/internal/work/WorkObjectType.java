@@ -1,7 +1,7 @@
 package io.leasehold.structures.internal.work;
 
 import io.leasehold.structures.Codec;
-import io.leasehold.structures.ObjectType;
+import io.leasehold.structures.internal.replicated.LibraryType;
 import io.leasehold.structures.internal.replicated.TimedState;
 import io.leasehold.structures.internal.replicated.protocol.Decoder;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
@@ -10,7 +10,7 @@ import java.io.DataInput;
 import java.io.IOException;
 
 /// Runs a [WorkState] on the replicas of a group.
-public final class WorkObjectType implements ObjectType<WorkState, WorkOperation, WorkResult>, TimedState.Factory<WorkState> {
+public final class WorkObjectType implements LibraryType<WorkState, WorkOperation, WorkResult>, TimedState.Factory<WorkState> {
     /// For the service loader.
     public WorkObjectType() {
     }

@@ -3,10 +3,11 @@ package io.leasehold.structures.internal.replicated.protocol;
 import com.google.common.base.Preconditions;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.Function;
-import java.util.stream.Stream;
 
 /// Reads what an [Encoder] has written. Each method throws [IllegalArgumentException] if the bytes do not fit. Not thread-safe.
 public final class Decoder {
@@ -86,6 +87,10 @@ public final class Decoder {
     public <T> List<T> list(Function<Decoder, T> each) {
         int count = i32();
         require(count);
-        return Stream.generate(() -> each.apply(this)).limit(count).toList();
+        List<T> values = new ArrayList<>();
+        while (values.size() < count) {
+            values.add(each.apply(this));
+        }
+        return Collections.unmodifiableList(values);
     }
 }

@@ -20,6 +20,8 @@ public record Spec(Kind kind, String name, List<String> codecs, long capacity, l
     public static final List<String> SORTED_MAP_TYPE = List.of("leasehold/sorted-map/1", "sorted-operation/1", "sorted-result/1");
     public static final List<String> WORK_QUEUE_TYPE = List.of("leasehold/work-queue/1", "work-operation/1", "work-result/1");
 
+    /// A structure with these operations names the codec of its keys in place of that of its results.
+    public static final String KEYED_OPERATIONS = "leasehold/keyed-operation/1";
     public static final long WITH_EVENTS = 1;
 
     /// The kinds of structure, which share one namespace.
@@ -79,6 +81,9 @@ public record Spec(Kind kind, String name, List<String> codecs, long capacity, l
 
     /// The signature of an object's type.
     public List<String> type() {
+        if (kind == Kind.OBJECT && !isWorkQueue() && codecs.get(1).equals(KEYED_OPERATIONS)) {
+            return List.of(codecs.getFirst(), KEYED_OPERATIONS, SORTED_MAP_TYPE.getLast());
+        }
         return kind == Kind.SORTED_MAP ? SORTED_MAP_TYPE : isWorkQueue() ? WORK_QUEUE_TYPE : codecs;
     }
 
