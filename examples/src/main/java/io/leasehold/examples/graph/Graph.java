@@ -1,10 +1,9 @@
 package io.leasehold.examples.graph;
 
 import io.leasehold.examples.DurableNodes;
-import io.leasehold.examples.graph.Adjacency.Request;
-import io.leasehold.examples.graph.Adjacency.Verb;
+import io.leasehold.structures.Codec;
 import io.leasehold.structures.Leasehold;
-import io.leasehold.structures.ReplicatedObject;
+import io.leasehold.structures.RemoteGraph;
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.List;
@@ -20,34 +19,30 @@ public final class Graph {
     private Graph() {
     }
 
-    /// Runs it on three new nodes, or with `--node ADDRESSES` on durable nodes that have this package.
+    /// Runs it on three new nodes, or with `--node ADDRESSES` on durable nodes.
     public static void main(String[] arguments) throws IOException, InterruptedException {
         System.exit(DurableNodes.runExample("graph", List.of(arguments), Graph::run));
     }
 
     static List<String> run(Leasehold client) {
         int replicas = DurableNodes.replicasFor(client);
-        try (ReplicatedObject<Request, List<Long>> graph = client.object("graph", new Adjacency()).replicas(replicas).open();
+        try (RemoteGraph<Long> graph = client.graph("hypercube", Codec.LONG).replicas(replicas).open();
                 ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             LongStream.range(0, 64).mapToObj(vertex -> CompletableFuture.runAsync(() -> IntStream.range(0, 6)
-                    .forEach(bit -> graph.apply(new Request(Verb.LINK, vertex, vertex ^ (1L << bit)))), threads))
+                    .forEach(bit -> graph.addEdge(vertex, vertex ^ (1L << bit))), threads))
                     .toList().forEach(CompletableFuture::join);
-            graph.apply(new Request(Verb.UNLINK, 0, 1));
-            return List.of("neighbours of 1: " + neighbours(graph, 1), "edges from 0 to 1: " + distance(graph, 0, 1));
+            graph.removeEdge(0L, 1L);
+            return List.of("neighbours of 1: " + graph.neighbours(1L), "edges from 0 to 1: " + distance(graph, 0, 1));
         }
     }
 
-    private static List<Long> neighbours(ReplicatedObject<Request, List<Long>> graph, long vertex) {
-        return graph.apply(new Request(Verb.NEIGHBOURS, vertex, vertex));
-    }
-
     /// Searches breadth first, and returns -1 if there is no path.
-    private static int distance(ReplicatedObject<Request, List<Long>> graph, long from, long to) {
+    private static int distance(RemoteGraph<Long> graph, long from, long to) {
         Set<Long> seen = new HashSet<>(List.of(from));
         List<Long> frontier = List.of(from);
         int edges = 0;
         for (; !frontier.isEmpty() && !frontier.contains(to); edges++) {
-            frontier = frontier.stream().flatMap(vertex -> neighbours(graph, vertex).stream()).filter(seen::add).toList();
+            frontier = frontier.stream().flatMap(vertex -> graph.neighbours(vertex).stream()).filter(seen::add).toList();
         }
         return frontier.isEmpty() ? -1 : edges;
     }

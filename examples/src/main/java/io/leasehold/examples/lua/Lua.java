@@ -2,10 +2,12 @@ package io.leasehold.examples.lua;
 
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.rdma.text.ByteSize;
+import io.leasehold.structures.ArenaBuilder;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.RemoteArena;
 import java.util.List;
 import java.util.Objects;
+import java.util.UUID;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -37,6 +39,9 @@ public final class Lua implements Callable<Integer> {
 
     @Option(names = "--memory", paramLabel = "SIZE", description = "the memory of the embedded node (default: ${DEFAULT-VALUE})")
     private String memory = "1g";
+
+    @Option(names = "--replicas", paramLabel = "N", description = "keep the heap on so many of the durable nodes that --node names")
+    private int replicas;
 
     @Option(names = "--stats", description = "print the arena's counters to standard error at the end")
     private boolean printsCounts;
@@ -71,25 +76,41 @@ public final class Lua implements Callable<Integer> {
             if (residentBytes < RESIDENT_MIN) {
                 throw new IllegalArgumentException("--resident " + resident + " is less than 64k");
             }
+            if (replicas < 0 || (replicas > 0 && node == null)) {
+                throw new IllegalArgumentException("--replicas must be at least 1, and needs --node");
+            }
             long mebibytes = ByteSize.parseMebibytes("--memory", memory, 1 << 20, MEBIBYTES_MIN, MEBIBYTES_MAX);
             target = node == null ? target.embedded(NodeOptions.ofMemory(mebibytes << 20)) : target.nodes(node);
         } catch (IllegalArgumentException e) {
             report(e);
             return CommandLine.ExitCode.USAGE;
         }
-        try (Leasehold client = target.connect();
-                RemoteArena arena = RemoteArena.builder(client.session()).residentBytes(residentBytes).nativePointers(Lua::abort).open()) {
-            C c = new C(Lua::abort);
-            letSignalsKill(c);
-            Heap heap = new Heap(arena);
-            // The node frees the heap when the process has gone.
-            Interpreter interpreter = new Interpreter(c, heap, new FastPaths(c, !isPortable), status -> System.exit(end(status, arena)));
-            int status = interpreter.run(arguments);
-            if (status != 0 && heap.wasFull()) {
-                System.err.println("lua: the arena ran out of memory" + (node == null ? "; --memory gives the embedded node more" : ""));
+        try (Leasehold client = target.connect()) {
+            ArenaBuilder builder = RemoteArena.builder(client.session()).residentBytes(residentBytes).nativePointers(Lua::abort);
+            String name = "lua-" + UUID.randomUUID();
+            RemoteArena arena = (replicas == 0 ? builder : builder.named(name).replicas(replicas)).open();
+            // A node frees a temporary arena when the process has gone.
+            Runnable free = replicas == 0 ? () -> { } : () -> RemoteArena.destroy(client.session(), name);
+            try (arena) {
+                return run(arena, free);
+            } finally {
+                free.run();
             }
-            return end(status, arena);
         }
+    }
+
+    private int run(RemoteArena arena, Runnable beforeExit) {
+        C c = new C(Lua::abort);
+        letSignalsKill(c);
+        Heap heap = new Heap(arena);
+        int status = new Interpreter(c, heap, new FastPaths(c, !isPortable), code -> {
+            beforeExit.run();
+            System.exit(end(code, arena));
+        }).run(arguments);
+        if (status != 0 && heap.wasFull()) {
+            System.err.println("lua: the arena ran out of memory" + (node == null ? "; --memory gives the embedded node more" : ""));
+        }
+        return end(status, arena);
     }
 
     private int end(int status, RemoteArena arena) {

@@ -1,10 +1,9 @@
 package io.leasehold.examples.votes;
 
 import io.leasehold.examples.DurableNodes;
-import io.leasehold.examples.votes.Ranking.Request;
-import io.leasehold.examples.votes.Ranking.Score;
+import io.leasehold.structures.Codec;
 import io.leasehold.structures.Leasehold;
-import io.leasehold.structures.ReplicatedObject;
+import io.leasehold.structures.RemotePriorityQueue;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -17,20 +16,20 @@ public final class Votes {
     private Votes() {
     }
 
-    /// Runs it on three new nodes, or with `--node ADDRESSES` on durable nodes that have this package.
+    /// Runs it on three new nodes, or with `--node ADDRESSES` on durable nodes.
     public static void main(String[] arguments) throws IOException, InterruptedException {
         System.exit(DurableNodes.runExample("votes", List.of(arguments), Votes::run));
     }
 
     static List<String> run(Leasehold client) {
         int replicas = DurableNodes.replicasFor(client);
-        try (ReplicatedObject<Request, List<Score>> votes = client.object("votes", new Ranking()).replicas(replicas).open();
+        try (RemotePriorityQueue<String> votes = client.priorityQueue("ranking", Codec.UTF_8).replicas(replicas).open();
                 ExecutorService readers = Executors.newVirtualThreadPerTaskExecutor()) {
             // Reader r votes for each article whose number divides r. Concurrent votes share a log entry.
             IntStream.rangeClosed(1, 200).mapToObj(reader -> CompletableFuture.runAsync(() -> IntStream.rangeClosed(2, 40)
-                    .filter(article -> reader % article == 0).forEach(article -> votes.apply(Request.vote("article " + article))), readers))
+                            .filter(article -> reader % article == 0).forEach(article -> votes.raise("article " + article, 1)), readers))
                     .toList().forEach(CompletableFuture::join);
-            return votes.apply(Request.top(5)).stream().map(score -> score.article() + ": " + score.votes() + " votes").toList();
+            return votes.top(5).stream().map(score -> score.getKey() + ": " + score.getValue() + " votes").toList();
         }
     }
 }
