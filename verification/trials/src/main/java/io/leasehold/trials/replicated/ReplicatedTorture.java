@@ -84,7 +84,7 @@ public final class ReplicatedTorture {
     private void strike(Nodes nodes) throws IOException, InterruptedException {
         MapWorkload map = new MapWorkload(nodes, plan.clients(), random.split(), report);
         List<Workload> workloads = List.of(map, new CounterWorkload(nodes, report), new QueueWorkload(nodes, report),
-                new LockWorkload(nodes, report));
+                new LockWorkload(nodes, report), new ObjectsWorkload(nodes, random.split()));
         while (report.rounds < plan.rounds()) {
             int round = report.rounds + 1;
             Strike strike = draw();
