@@ -9,7 +9,8 @@ final class ObjectsCommandTest {
     @Test
     @Tag("long")
     void parallelAndSerialApplyAreCompared_andLeaveTheSameState() throws Exception {
-        assertThat(BenchProcess.run("objects", "--rounds", "1", "--steps", "2", "--hashes", "1000"))
+        assertThat(BenchProcess.run("objects", "--rounds", "1", "--steps", "2", "--hashes", "1000", "--items", "100",
+                "--warm-up-seconds", "0")).containsPattern("votes +parallel +[1-9]")
                 .containsPattern("long, commuting +parallel +[1-9].* serial\\n")
                 .contains("state after the same operations: the same", "state of three replicas: the same", "serial, all restarted");
     }

@@ -1,5 +1,8 @@
 package io.leasehold.benchmarks.command;
 
+import static io.leasehold.benchmarks.command.ObjectWorkloads.PARALLEL;
+import static io.leasehold.benchmarks.command.ObjectWorkloads.SERIAL;
+
 import com.google.common.collect.Maps;
 import io.leasehold.benchmarks.process.Host;
 import io.leasehold.benchmarks.process.JavaServer;
@@ -16,6 +19,7 @@ import io.leasehold.benchmarks.subject.DurableNodes;
 import io.leasehold.benchmarks.worker.Crowd;
 import io.leasehold.benchmarks.workload.HashChains;
 import io.leasehold.benchmarks.workload.HashChains.Step;
+import io.leasehold.benchmarks.workload.ObjectWorkload;
 import io.leasehold.benchmarks.workload.Quorum;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.ReplicatedObject;
@@ -39,13 +43,28 @@ import picocli.CommandLine.Option;
 
 /// Compares parallel with serial apply: their speed, and the state that they leave.
 @Command(name = "objects", mixinStandardHelpOptions = true, showDefaultValues = true,
-        description = "a replicated object whose nodes apply in parallel beside one whose nodes apply serially, and the state of both "
-                + "after kills and restarts")
+        description = "Blizzard's three workloads and long operations, applied serially, in parallel and by Redis, and the state after "
+                + "kills and restarts")
 public final class ObjectsCommand implements Callable<Integer> {
     private static final HashChains TYPE = new HashChains();
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
-    private static final String SERIAL = "serial";
-    private static final String PARALLEL = "parallel";
+
+    enum Part { WORKLOADS, CHAINS }
+
+    @Option(names = "--parts", split = ",", paramLabel = "PART", description = "what to measure")
+    private List<Part> parts = List.of(Part.values());
+
+    @Option(names = "--items", paramLabel = "N", description = "the keys, vertices and articles of the workloads")
+    private int items = 50_000;
+
+    @Option(names = "--seed", paramLabel = "N", description = "determines their data")
+    private long seed = 1;
+
+    @Option(names = "--warm-up-seconds", paramLabel = "N", description = "how long each subject runs them before anything counts")
+    private int warmUpSeconds = 12;
+
+    @Option(names = "--check", description = "compare with the targets: exit status 1 if one falls short")
+    private boolean checks;
 
     @Option(names = "--threads", paramLabel = "N", description = "on how many threads the parallel nodes apply")
     private int threads = Math.max(2, Runtime.getRuntime().availableProcessors());
@@ -61,14 +80,16 @@ public final class ObjectsCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws Exception {
-        if (IntStream.of(threads, hashes, steps, rounds).anyMatch(number -> number < 1)) {
-            System.err.println("leasehold bench: counts must be at least 1");
+        if (IntStream.of(threads, hashes, steps, rounds).anyMatch(number -> number < 1)
+                || items < ObjectWorkload.TOP || warmUpSeconds < 0) {
+            System.err.println("leasehold bench: counts must be at least 1, and the items " + ObjectWorkload.TOP);
             return CommandLine.ExitCode.USAGE;
         }
         System.out.printf("leasehold bench objects%n%s; %s callers, %s threads%n", RunOptions.describeMachine(), HashChains.CHAINS,
                 threads);
-        boolean isSame = compareSpeed();
-        return compareAfterKills() && isSame ? CommandLine.ExitCode.OK : CommandLine.ExitCode.SOFTWARE;
+        int status = !parts.contains(Part.WORKLOADS) ? CommandLine.ExitCode.OK : RunOptions.judge(
+                new ObjectWorkloads(threads, items, seed, rounds, Duration.ofSeconds(warmUpSeconds)).measure(), checks, System.out);
+        return !parts.contains(Part.CHAINS) || (compareSpeed() && compareAfterKills()) ? status : CommandLine.ExitCode.SOFTWARE;
     }
 
     /// Each object has one replica, since the replicas of one host would take each other's cores.

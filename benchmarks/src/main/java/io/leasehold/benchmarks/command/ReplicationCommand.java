@@ -39,8 +39,8 @@ public final class ReplicationCommand implements Callable<Integer> {
     private int valueBytes = 100;
 
     @Option(names = "--warm-up-seconds", paramLabel = "N",
-            description = "how long each subject reads before anything counts; it writes three times as long")
-    private int warmUpSeconds = 8;
+            description = "how long each subject reads or writes before anything counts")
+    private int warmUpSeconds = 12;
 
     @Option(names = "--rounds", paramLabel = "N", description = "interleaved rounds that count")
     private int rounds = 5;
@@ -50,6 +50,9 @@ public final class ReplicationCommand implements Callable<Integer> {
 
     @Option(names = "--kills", paramLabel = "N", description = "how often each subject's leader is killed")
     private int kills = 5;
+
+    @Option(names = "--election-millis", paramLabel = "N", description = "the election timeout of both subjects in FAILOVER")
+    private int electionMillis = 100;
 
     @Option(names = "--entries", split = ",", paramLabel = "N", description = "the sizes of the map in RESTART")
     private List<Integer> entries = List.of(100_000, 1_000_000);
@@ -79,7 +82,8 @@ public final class ReplicationCommand implements Callable<Integer> {
                 case READS -> speed.reads();
                 case WRITES -> speed.writes();
                 case FAILOVER -> List.of(
-                        new ReplicationFailover(data(Math.min(keys, FAILOVER_KEYS_MAX)), links.getFirst(), kills, turn).measure());
+                        new ReplicationFailover(data(Math.min(keys, FAILOVER_KEYS_MAX)), links.getFirst(), kills, turn, electionMillis)
+                                .measure());
                 case RESTART -> new ReplicationRestart(entries.stream().sorted().map(this::data).toList(), links.getFirst(), overwrites)
                         .measure();
             });

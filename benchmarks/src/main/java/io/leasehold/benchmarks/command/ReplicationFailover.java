@@ -21,8 +21,8 @@ import java.util.stream.Collectors;
 /// The time from `kill -9` of the leader to the next acknowledged write, beside etcd's. The subjects take turns.
 ///
 /// @param turn how long a subject writes before each kill, and verifies after it
-record ReplicationFailover(Workload data, Link link, int kills, Duration turn) {
-    private static final double ETCD_RATIO_MAX = 1.5;
+record ReplicationFailover(Workload data, Link link, int kills, Duration turn, int electionMillis) {
+    private static final double ETCD_RATIO_MAX = 1;
 
     private record Subject(String name, Quorum quorum, Worker client, List<Double> millis) {
         double median() {
@@ -34,9 +34,9 @@ record ReplicationFailover(Workload data, Link link, int kills, Duration turn) {
         List<Subject> subjects = new ArrayList<>();
         String own = ReplicationStage.replicated(link);
         try (ReplicationStage stage = new ReplicationStage(data)) {
-            DurableNodes nodes = stage.nodes();
+            DurableNodes nodes = stage.nodes(all -> all.startWith("--election-timeout", electionMillis + "ms"));
             subjects.add(new Subject(own, nodes, stage.loadedClient(own, nodes.replicated(link)), new ArrayList<>()));
-            Optional<EtcdCluster> etcd = stage.etcd();
+            Optional<EtcdCluster> etcd = stage.etcd("--election-timeout=" + electionMillis, "--heartbeat-interval=" + electionMillis / 10);
             if (etcd.isPresent()) {
                 etcd.get().awaitLeader();
                 Worker client = stage.loadedClient(ReplicationStage.ETCD, etcd.get().allMembers());

@@ -2,6 +2,7 @@ package io.leasehold.benchmarks.command;
 
 import io.leasehold.benchmarks.report.Bar;
 import io.leasehold.benchmarks.subject.DurableNodes;
+import io.leasehold.benchmarks.subject.EtcdCluster;
 import io.leasehold.benchmarks.worker.SweepMap;
 import io.leasehold.benchmarks.worker.Worker;
 import io.leasehold.benchmarks.workload.Workload;
@@ -9,6 +10,7 @@ import io.leasehold.rdma.Link;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.function.ToDoubleFunction;
 
 /// Disk use and the time of a restart, for maps of growing size: after loading, and after overwriting every entry several times.
@@ -23,6 +25,7 @@ record ReplicationRestart(List<Workload> sizes, Link link, int overwrites) {
     private static final int RESTART_HISTORY_MAX = 2;
     /// It also writes the next snapshot before it deletes these two.
     private static final int DISK_HISTORY_MAX = 3;
+    private static final int ETCD_RATIO_MAX = 2;
 
     private record Cost(double mebibytes, double seconds) {
     }
@@ -38,7 +41,28 @@ record ReplicationRestart(List<Workload> sizes, Link link, int overwrites) {
         }
         List<Bar> targets = new ArrayList<>(judge("restart time", rows, Cost::seconds, RESTART_HISTORY_MAX));
         targets.addAll(judge("disk use", rows, Cost::mebibytes, DISK_HISTORY_MAX));
+        targets.add(besideEtcd(sizes.getLast(), rows.getLast().loaded.seconds));
         return targets;
+    }
+
+    private static Bar besideEtcd(Workload data, double ownSeconds) throws Exception {
+        String wanted = String.format(Locale.ROOT, "restart of %,d entries in at most %d times etcd's", data.entries(), ETCD_RATIO_MAX);
+        try (ReplicationStage stage = new ReplicationStage(data)) {
+            Optional<EtcdCluster> etcd = stage.etcd("--max-txn-ops=" + SweepMap.BATCH);
+            if (etcd.isEmpty()) {
+                return new Bar(wanted, "-", Bar.Verdict.NOT_MEASURED);
+            }
+            stage.client(ReplicationStage.ETCD, etcd.get().leaderOnly()).perform(new SweepMap(data, true, 0, data.entries()));
+            etcd.get().awaitLeader();
+            etcd.get().killAll();
+            long start = System.nanoTime();
+            ReplicationStage.startAll(etcd.get());
+            // This includes a read at each member. A client would add the pauses between its attempts to connect.
+            etcd.get().awaitLeader();
+            double seconds = (System.nanoTime() - start) / 1e9;
+            return new Bar(wanted, String.format(Locale.ROOT, "%.2f: %.1f s beside %.1f s", ownSeconds / seconds, ownSeconds, seconds),
+                    verdict(true, ownSeconds <= ETCD_RATIO_MAX * seconds));
+        }
     }
 
     private Row measure(Workload data) throws Exception {

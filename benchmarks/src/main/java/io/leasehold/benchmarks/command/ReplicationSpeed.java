@@ -30,8 +30,6 @@ import java.util.Optional;
 /// Reads and writes of a replicated map beside its baselines, in interleaved rounds.
 record ReplicationSpeed(Workload data, List<Link> links, int rounds, Duration warmUp, Duration turn) {
     private static final int MANY = 64;
-    /// The JIT compiles by the count of calls, and the code of an entry runs only some hundred times a second.
-    private static final int WRITE_WARM_UPS = 3;
 
     List<Bar> reads() throws Exception {
         Results results = measure(false);
@@ -57,7 +55,7 @@ record ReplicationSpeed(Workload data, List<Link> links, int rounds, Duration wa
                     cell -> results.ratio(own, cell, ETCD, cell, Metric.P50)));
             targets.add(Bar.atLeast(own + ": " + MANY + " writes in flight at 3 times the rate of etcd", 3, many,
                     cell -> results.advantage(own, ETCD, cell, Metric.RATE)));
-            targets.add(Bar.atLeast(own + ": " + MANY + " writes in flight at 0.7 of the rate of Redis", 0.7, many,
+            targets.add(Bar.atLeast(own + ": " + MANY + " writes in flight at the rate of Redis", 1, many,
                     cell -> results.advantage(own, REDIS, cell, Metric.RATE)));
         }
         return targets;
@@ -78,8 +76,7 @@ record ReplicationSpeed(Workload data, List<Link> links, int rounds, Duration wa
                 clients.forEach((subject, client) -> trials.add(new Trial(subject, cell(writes, callers),
                         (nanos, sink) -> client.perform(new RunCallers(data, writes, callers, nanos)).report(true, sink))));
             }
-            Results results = new Rounds(trials, rounds, new Progress(System.err))
-                    .run(writes ? warmUp.multipliedBy(WRITE_WARM_UPS) : warmUp, turn);
+            Results results = new Rounds(trials, rounds, new Progress(System.err)).run(warmUp, turn);
             if (writes) {
                 for (Worker client : clients.values()) {
                     client.perform(new RunCallers(data, false, MANY, turn.toNanos()));

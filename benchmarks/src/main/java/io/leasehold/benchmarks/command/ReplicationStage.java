@@ -15,8 +15,10 @@ import io.leasehold.benchmarks.workload.Workload;
 import io.leasehold.rdma.Link;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
 /// The servers and clients of one part of `bench replication`, in a fresh directory. A baseline that is not installed is left out.
@@ -55,14 +57,20 @@ final class ReplicationStage implements AutoCloseable {
     }
 
     DurableNodes nodes() throws Exception {
-        DurableNodes nodes = started(new DurableNodes(host, data.entries(), data.valueBytes()));
+        return nodes(_ -> { });
+    }
+
+    DurableNodes nodes(Consumer<DurableNodes> setUp) throws Exception {
+        DurableNodes nodes = new DurableNodes(host, data.entries(), data.valueBytes());
+        setUp.accept(nodes);
+        started(nodes);
         nodes.awaitMembers();
         return nodes;
     }
 
-    Optional<EtcdCluster> etcd() throws Exception {
+    Optional<EtcdCluster> etcd(String... options) throws Exception {
         EtcdCluster.obstacle().ifPresent(System.out::println);
-        return EtcdCluster.obstacle().isPresent() ? Optional.empty() : Optional.of(started(new EtcdCluster(host)));
+        return EtcdCluster.obstacle().isPresent() ? Optional.empty() : Optional.of(started(new EtcdCluster(host, List.of(options))));
     }
 
     Optional<Connector> redis() throws IOException {

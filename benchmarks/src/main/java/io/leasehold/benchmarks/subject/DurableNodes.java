@@ -35,6 +35,7 @@ public final class DurableNodes implements Quorum {
     private final String addresses = IntStream.range(0, MEMBERS).mapToObj(_ -> NativeServer.LOOPBACK + ":" + Ports.unused())
             .collect(Collectors.joining(","));
     private final Map<Integer, JavaServer> nodes = new ConcurrentHashMap<>();
+    private volatile List<String> arguments = List.of();
     private volatile List<String> javaOptions = List.of();
 
     /// Sizes the nodes for so many entries, and starts none yet.
@@ -50,13 +51,19 @@ public final class DurableNodes implements Quorum {
             former.close();
         }
         nodes.put(member, JavaServer.start("durable-node-" + member, host, Jvm.of("io.leasehold.lease.NodeMain")
-                .options("--sun-misc-unsafe-memory-access=allow").options(javaOptions).arguments(List.of("--memory", mebibytes + "m",
+                .options("--sun-misc-unsafe-memory-access=allow").options(NodeServer.LAUNCHER_OPTIONS).options(javaOptions)
+                .arguments(arguments).arguments(List.of("--memory", mebibytes + "m",
                         "--data", directory(member), "--node", member, "--members", addresses, "--until-stdin-closes"))));
     }
 
     /// Has the members that start from now on apply the operations of objects on so many threads.
     public void applyOn(int threads) {
         javaOptions = List.of("-Dleasehold.objects.threads=" + threads);
+    }
+
+    /// Gives further arguments to the members that start from now on.
+    public void startWith(String... more) {
+        arguments = List.of(more);
     }
 
     public String addresses() {
@@ -105,13 +112,6 @@ public final class DurableNodes implements Quorum {
         return Objects.requireNonNull(nodes.get(member)).pid();
     }
 
-    /// Kills all nodes as `kill -9` does, and waits until they are gone.
-    public void killAll() {
-        List<ProcessHandle> processes = nodes.values().stream().flatMap(node -> ProcessHandle.of(node.pid()).stream()).toList();
-        processes.forEach(ProcessHandle::destroyForcibly);
-        processes.forEach(process -> process.onExit().join());
-    }
-
     /// The length of all files in the largest data directory. A file that is deleted meanwhile counts as empty.
     public long diskBytes() {
         return IntStream.range(0, MEMBERS).mapToLong(member -> Streams.stream(Files.fileTraverser().breadthFirst(directory(member)))
@@ -120,7 +120,8 @@ public final class DurableNodes implements Quorum {
 
     @Override
     public String settings() {
-        return MEMBERS + " durable nodes of " + mebibytes + " MiB, provider soft, default options (shared memory between the nodes)";
+        return MEMBERS + " durable nodes of " + mebibytes + " MiB, provider soft, " + (arguments.isEmpty() ? "default options" : arguments)
+                + " (shared memory between the nodes)";
     }
 
     @Override

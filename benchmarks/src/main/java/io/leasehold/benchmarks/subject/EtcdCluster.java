@@ -22,17 +22,19 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/// Three etcd members with default settings, of which none runs at first. Members may be started concurrently.
+/// Three etcd members, of which none runs at first. Members may be started concurrently.
 public final class EtcdCluster implements Quorum {
     private static final String PROGRAM = "etcd";
     private static final int TIMEOUT_MILLIS = 5000;
 
     private final Host host;
+    private final List<String> options;
     private final List<URI> clientUrls = unusedUrls();
     private final List<URI> peerUrls = unusedUrls();
     private final Map<Integer, NativeServer> members = new ConcurrentHashMap<>();
 
-    public EtcdCluster(Host host) {
+    public EtcdCluster(Host host, List<String> options) {
+        this.options = options;
         this.host = host;
     }
 
@@ -55,10 +57,10 @@ public final class EtcdCluster implements Quorum {
         String name = "etcd-" + member;
         URI clients = clientUrls.get(member);
         String all = IntStream.range(0, MEMBERS).mapToObj(i -> "etcd-" + i + "=" + peerUrls.get(i)).collect(Collectors.joining(","));
-        members.put(member, NativeServer.start(name, PROGRAM, host, clients.getPort(), List.of("--name=" + name,
+        members.put(member, NativeServer.start(name, PROGRAM, host, clients.getPort(), Stream.concat(Stream.of("--name=" + name,
                 "--data-dir=" + host.directory().resolve(name), "--listen-client-urls=" + clients, "--advertise-client-urls=" + clients,
                 "--listen-peer-urls=" + peerUrls.get(member), "--initial-advertise-peer-urls=" + peerUrls.get(member),
-                "--initial-cluster=" + all)));
+                "--initial-cluster=" + all), options.stream()).toList()));
     }
 
     /// A client of the leader alone, which spares etcd the forwarding of requests.
@@ -105,7 +107,7 @@ public final class EtcdCluster implements Quorum {
 
     @Override
     public String settings() {
-        return MEMBERS + " etcd members, default settings, through jetcd (gRPC)";
+        return MEMBERS + " etcd members, " + (options.isEmpty() ? "default settings" : options) + ", through jetcd (gRPC)";
     }
 
     /// A leader that is asked to stop first tries to hand over to members that are stopping too, which takes seconds.

@@ -11,6 +11,9 @@ import java.util.stream.Stream;
 
 /// A memory node in a process of its own, with all links.
 public final class NodeServer implements Server {
+    /// The launcher gives these to a node.
+    static final List<String> LAUNCHER_OPTIONS = List.of("-XX:FreqInlineSize=60", "-XX:InlineSmallCode=500");
+
     private final JavaServer server;
     private final long megabytes;
 
@@ -47,8 +50,7 @@ public final class NodeServer implements Server {
         List<String> arguments = Stream.concat(Stream.of(kind, Long.toString(megabytes)), Stream.of(more)).toList();
         List<String> options = new ArrayList<>(List.of("-Xmx512m", "-XX:MaxDirectMemorySize=" + (megabytes + 256) + "m"));
         if (kind.equals("node-of-cluster")) {
-            // The launcher gives these to a node.
-            options.addAll(List.of("-XX:FreqInlineSize=60", "-XX:InlineSmallCode=500"));
+            options.addAll(LAUNCHER_OPTIONS);
         }
         return new NodeServer(JavaServer.start(kind, host, options, ServerMain.class, arguments), megabytes);
     }

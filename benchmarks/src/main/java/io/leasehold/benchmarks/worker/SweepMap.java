@@ -8,7 +8,7 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /// Writes, or reads and verifies, the first `count` entries of a map in batches. Each version has other values, so a stale one is caught.
 public record SweepMap(Workload data, boolean writes, int version, long count) implements Task<Long> {
-    private static final int BATCH = 1000;
+    public static final int BATCH = 1000;
     /// A single caller would leave the nodes idle during each sync.
     private static final int CALLERS = 16;
 
