@@ -81,6 +81,10 @@ final class Neighbours {
         }
     }
 
+    boolean missesAny() {
+        return !misses.isEmpty();
+    }
+
     /// The others that respond.
     List<Integer> responding() {
         return List.copyOf(heard.keySet());

@@ -17,6 +17,7 @@ import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.rdma.text.HostPort;
 import io.leasehold.replication.disk.DataDirectory;
 import io.leasehold.replication.objects.ObjectHost;
+import io.leasehold.replication.raft.Activity;
 import io.leasehold.replication.raft.Groups;
 import io.leasehold.replication.raft.Surroundings;
 import io.leasehold.replication.raft.Timeouts;
@@ -59,6 +60,7 @@ import org.jspecify.annotations.Nullable;
 public final class ReplicationNode implements DurableNode {
     private static final System.Logger LOG = System.getLogger(ReplicationNode.class.getName());
     private static final Duration ROUND = Duration.ofMillis(100);
+    private static final Duration IDLE_ROUND = Duration.ofSeconds(1);
     private static final Duration STARTING_ROUND = Duration.ofMillis(10);
     private static final int ROUNDS_PER_POLL = 5;
     private static final Duration KEEPER_TIMEOUT = Duration.ofSeconds(3);
@@ -70,6 +72,7 @@ public final class ReplicationNode implements DurableNode {
     private final Footprint footprint;
     private final Timeouts timeouts;
     private final Health health;
+    private final Activity activity;
     private final RandomGenerator random;
     private final InstantSource wallClock;
     private final DataDirectory data;
@@ -108,6 +111,7 @@ public final class ReplicationNode implements DurableNode {
         footprint = new Footprint(options.memoryBytes(), settings.pooledBytes());
         timeouts = new Timeouts(settings.electionTimeout());
         health = new Health(options.node(), timeouts, options.clock());
+        activity = new Activity(options.clock());
         this.options = options;
         this.data = data;
         this.wallClock = wallClock;
@@ -175,12 +179,13 @@ public final class ReplicationNode implements DurableNode {
         Surroundings surroundings = new Surroundings(memory, objects, options.clock(), wallClock, random,
                 group -> Math.min(roomBytes(), neighbours.roomBytes(group)), timeouts,
                 () -> neighbours.mayIncludeEarlierRelease() ? Entry.Authorise.USUAL_MILLIS : timeouts.authorityMillis(), health::condition,
-                this::fail);
+                activity, this::fail);
         if (data.identity().hasJoined()) {
             admission.requireOwnCluster();
             Groups _ = startGroups(others, surroundings);
         }
-        Watchdog watchdog = new Watchdog(data, () -> Optional.ofNullable(groups), health, timeouts, options.clock(), this::fail);
+        Watchdog watchdog = new Watchdog(data, () -> Optional.ofNullable(groups), health, timeouts, options.clock(), activity,
+                this::fail);
         watchdog.start(this::isControlThreadResponding);
         closers.push(watchdog::close);
         Thread keeper = Threads.daemon("leasehold-keeper-" + self)
@@ -224,6 +229,10 @@ public final class ReplicationNode implements DurableNode {
                 if (round % ROUNDS_PER_POLL == 0) {
                     neighbours.poll(!all.where(structures -> !structures.objects().isEmpty()).isEmpty());
                 }
+                if (!health.report().troubles().isEmpty() || neighbours.missesAny()) {
+                    activity.note();
+                }
+                boolean _ = activity.rest(IDLE_ROUND);
                 // Clients wait for the first rounds.
                 if (stopping.await((round < ROUND.toMillis() ? STARTING_ROUND : ROUND).toMillis(), TimeUnit.MILLISECONDS)) {
                     return;
@@ -321,6 +330,7 @@ public final class ReplicationNode implements DurableNode {
     @Override
     public void close() {
         stopping.countDown();
+        activity.note();
         Thread closer = Threads.daemon("leasehold-node-close").start(this::closeAll);
         for (int second = 0; closer.isAlive() && second < CLOSE_SECONDS_MAX; second++) {
             Uninterruptibles.joinUninterruptibly(closer, Duration.ofSeconds(1));

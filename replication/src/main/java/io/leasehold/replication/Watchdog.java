@@ -2,6 +2,7 @@ package io.leasehold.replication;
 
 import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.replication.disk.DataDirectory;
+import io.leasehold.replication.raft.Activity;
 import io.leasehold.replication.raft.Groups;
 import io.leasehold.replication.raft.Timeouts;
 import java.io.IOException;
@@ -20,6 +21,8 @@ import org.apache.ratis.util.function.CheckedRunnable;
 /// nothing. Thread-safe.
 final class Watchdog implements AutoCloseable {
     private static final Duration ROUND = Duration.ofMillis(100);
+    /// With a round, this is the longest step that [Health] counts.
+    private static final Duration IDLE_REST = Duration.ofMillis(400);
     /// An idle node syncs so often, to notice a disk that hangs.
     private static final int ROUNDS_PER_PROBE = 10;
     private static final int ELECTION_TIMEOUTS_PER_SCRUB = 20;
@@ -30,6 +33,7 @@ final class Watchdog implements AutoCloseable {
     private final DataDirectory data;
     private final Supplier<Optional<Groups>> groups;
     private final Health health;
+    private final Activity activity;
     private final Timeouts timeouts;
     private final LongSupplier clock;
     private final Consumer<Throwable> onFailure;
@@ -37,7 +41,8 @@ final class Watchdog implements AutoCloseable {
     private long syncRounds;
 
     Watchdog(DataDirectory data, Supplier<Optional<Groups>> groups, Health health, Timeouts timeouts, LongSupplier clock,
-            Consumer<Throwable> onFailure) {
+            Activity activity, Consumer<Throwable> onFailure) {
+        this.activity = activity;
         this.data = data;
         this.groups = groups;
         this.health = health;
@@ -48,7 +53,7 @@ final class Watchdog implements AutoCloseable {
 
     /// @param control asks the control thread, and returns whether that has responded
     void start(BooleanSupplier control) {
-        repeat("watchdog", ROUND, 0, () -> health.judge(groups.get().map(Groups::vitals).orElse(List.of())));
+        repeat("watchdog", ROUND, 0, this::judge);
         repeat("control-probe", ROUND.multipliedBy(ROUNDS_PER_PROBE), 0, () -> health.probeControlThread(control));
         repeat("watermarks", ROUND, 0, this::syncWatermarks);
         repeat("scrub", timeouts.election().multipliedBy(ELECTION_TIMEOUTS_PER_SCRUB), SCRUB_PAUSES, this::scrub);
@@ -71,8 +76,13 @@ final class Watchdog implements AutoCloseable {
         });
     }
 
+    private void judge() throws IOException {
+        boolean _ = activity.rest(IDLE_REST);
+        health.judge(groups.get().map(Groups::vitals).orElse(List.of()));
+    }
+
     private void syncWatermarks() {
-        boolean isProbe = syncRounds++ % ROUNDS_PER_PROBE == 0;
+        boolean isProbe = activity.rest(ROUND.multipliedBy(ROUNDS_PER_PROBE - 1)) || syncRounds++ % ROUNDS_PER_PROBE == 0;
         groups.get().ifPresent(all -> all.syncWatermarks(isProbe, health::probeDisk));
     }
 

@@ -60,6 +60,8 @@ public final class Groups implements AutoCloseable {
     private static final Duration HURRY = Duration.ofSeconds(1);
     /// Ratis does not tell when a single group has started.
     private static final Duration START_POLL = Duration.ofMillis(10);
+    /// Longer than the keeper of an idle node rests.
+    private static final long SOON_MICROS = 3_000_000;
     private static final Duration RESIGN_TIMEOUT = Duration.ofSeconds(2);
     /// A follower gets the leadership only if it lacks fewer entries, since the group takes no writes until it has them.
     private static final long HANDOVER_LAG_MAX = 64;
@@ -379,6 +381,10 @@ public final class Groups implements AutoCloseable {
     /// Lets time pass in the groups that this node leads, and takes the snapshots that are due in all.
     public void tick() {
         running.values().forEach(Running::tick);
+        long soonMicros = node.wallMicros() + SOON_MICROS;
+        if (running.values().stream().anyMatch(one -> one.hasWork(soonMicros) || !isIdle(one.group()))) {
+            node.activity().note();
+        }
         Settings.hurry(server.getProperties(), node.timeouts(), node.clock().getAsLong() - startedNanos < HURRY.toNanos());
     }
 

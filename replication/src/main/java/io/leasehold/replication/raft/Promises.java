@@ -17,12 +17,14 @@ import org.apache.ratis.util.function.CheckedRunnable;
 final class Promises implements StateMachine.DataApi {
     private final Watermark watermark;
     private final RaftStorageMetadataFile votes;
+    private final Activity activity;
     private final Consumer<Throwable> onFailure;
     private volatile long flushingIndex = -1;
 
-    Promises(Watermark watermark, RaftStorageMetadataFile votes, Consumer<Throwable> onFailure) {
+    Promises(Watermark watermark, RaftStorageMetadataFile votes, Activity activity, Consumer<Throwable> onFailure) {
         this.watermark = watermark;
         this.votes = votes;
+        this.activity = activity;
         this.onFailure = onFailure;
     }
 
@@ -47,6 +49,7 @@ final class Promises implements StateMachine.DataApi {
     @Override
     public CompletableFuture<Void> flush(long index) {
         flushingIndex = index;
+        activity.note();
         try {
             watermark.beforeFlush();
             return CompletableFuture.completedFuture(null);

@@ -30,6 +30,8 @@ import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.protocol.RaftGroupMemberId;
+import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.storage.RaftStorage;
@@ -122,7 +124,7 @@ public final class Replica extends BaseStateMachine {
     @Override
     public void initialize(RaftServer server, RaftGroupId id, RaftStorage files) throws IOException {
         super.initialize(server, id, files);
-        Promises promises = new Promises(Watermark.open(root, group), files.getMetadataFile(), this::fail);
+        Promises promises = new Promises(Watermark.open(root, group), files.getMetadataFile(), node.activity(), this::fail);
         storage = new Storage(promises, new Snapshots(GroupFiles.of(root, group), promises));
         try {
             load();
@@ -309,6 +311,11 @@ public final class Replica extends BaseStateMachine {
     private boolean isExporting() {
         Export last = lastExport;
         return last != null && !last.isOver();
+    }
+
+    @Override
+    public void notifyLeaderChanged(RaftGroupMemberId member, RaftPeerId leader) {
+        node.activity().note();
     }
 
     @Override

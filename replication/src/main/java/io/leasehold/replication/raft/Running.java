@@ -2,6 +2,8 @@ package io.leasehold.replication.raft;
 
 import io.leasehold.replication.disk.GroupFiles;
 import io.leasehold.replication.disk.Watermark;
+import io.leasehold.replication.state.Catalogue;
+import io.leasehold.replication.state.Contents;
 import io.leasehold.replication.state.Structures;
 import io.leasehold.structures.internal.replicated.protocol.Place;
 import java.io.UncheckedIOException;
@@ -38,6 +40,17 @@ record Running(int group, RaftServer.Division division, Proposer proposer, Inbox
         Promises promises = replica().promises();
         return new Vitals(group, promises.flushingIndex(), log.getFlushIndex(), log.getLastCommittedIndex(),
                 division.getInfo().getLastAppliedIndex(), division.getInfo().getCurrentTerm() <= promises.storedTerm(), scrubber.damage());
+    }
+
+    /// Whether it needs attention even if no entry comes.
+    ///
+    /// @param soonMicros by the wall clock
+    boolean hasWork(long soonMicros) {
+        Contents contents = replica().contents();
+        return division.getInfo().getLeaderId() == null
+                || division.getInfo().getLastAppliedIndex() < division.getRaftLog().getNextIndex() - 1
+                || (contents instanceof Structures structures && structures.dueMicros() <= soonMicros)
+                || (contents instanceof Catalogue catalogue && catalogue.locks().rows().findAny().isPresent());
     }
 
     /// Lets time pass if this node leads, and takes a snapshot if one is due.

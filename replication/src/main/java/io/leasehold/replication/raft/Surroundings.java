@@ -21,7 +21,7 @@ import java.util.random.RandomGenerator;
 /// @param onFailure stops the node, because a replica cannot go on
 public record Surroundings(Tables tables, ObjectHost objects, LongSupplier clock, InstantSource wallClock, RandomGenerator random,
         IntToLongFunction room, Timeouts timeouts, IntSupplier authorityMillis, Supplier<Condition> condition,
-        Consumer<Throwable> onFailure) {
+        Activity activity, Consumer<Throwable> onFailure) {
     long wallMicros() {
         return ChronoUnit.MICROS.between(Instant.EPOCH, wallClock.instant());
     }

@@ -73,6 +73,7 @@ final class InboxTest {
                 new Surroundings(new Tables(client.session(), SystemSources.PACING, random, _ -> { }), ObjectHost.load(() -> 0),
                         System::nanoTime,
                         InstantSource.system(), random, _ -> 0, new Timeouts(Duration.ofSeconds(30)), () -> 700, () -> Condition.WELL,
+                        new Activity(System::nanoTime),
                         failure::complete));
         groups.start();
         groups.ensure(GROUP, IntStream.range(0, 3).mapToObj(node -> new Layout.Member(node, 0, "", 0, false)).toList());
