@@ -222,7 +222,9 @@ public final class Groups implements AutoCloseable {
         List<Layout.Member> founders = hasForgotten(group) ? List.of() : first;
         Running known = running.get(group);
         // Ratis closes a replica that times out before it is a member, and does not store the first members before the first election.
-        if (known == null || !known.division().getInfo().isAlive() || (!founders.isEmpty() && members(known).isEmpty())) {
+        // One with a log also shows no members for a moment at each piece of a snapshot, and must not be restarted under that.
+        if (known == null || !known.division().getInfo().isAlive()
+                || (!founders.isEmpty() && members(known).isEmpty() && known.division().getRaftLog().getNextIndex() == 0)) {
             try {
                 if (known != null) {
                     stop(group);
@@ -261,6 +263,7 @@ public final class Groups implements AutoCloseable {
     private void stop(int group) throws IOException {
         Running stopped = running.remove(group);
         if (stopped != null) {
+            stopped.inbox().close();
             stopped.stop();
             check(server.groupManagement(
                     GroupManagementRequest.newRemove(client, server.getId(), calls.incrementAndGet(), Names.group(group), false, false)));

@@ -34,6 +34,7 @@ final class Inbox {
     // Guarded by this, which is held while Ratis takes an append or a piece of a snapshot.
     private CompletableFuture<?> appending = CompletableFuture.completedFuture(null);
     private Span appended = new Span(0, 0, 0);
+    private boolean isClosed;
 
     /// What tells appends apart.
     private record Span(long term, long first, int count) {
@@ -146,6 +147,9 @@ final class Inbox {
     /// Ratis forgets the writes that its log has queued when it installs a snapshot, and all later appends would wait for them.
     private synchronized InstallSnapshotReplyProto install(InstallSnapshotRequestProto request) throws IOException {
         checkAddressee(request.getServerRequest());
+        if (isClosed) {
+            throw new IOException("this replica of group " + group + " has stopped");
+        }
         awaitAppends();
         replica.promises().expectMembers(request.getLastRaftConfigurationLogEntryProto());
         InstallSnapshotReplyProto reply = replica.snapshots().receive(request.getSnapshotChunk(), () -> server.installSnapshot(request));
@@ -153,5 +157,10 @@ final class Inbox {
             replica.promises().keepTerm(request.getLeaderTerm());
         }
         return reply;
+    }
+
+    /// Waits for the piece of a snapshot that is being stored, and takes no more. The caller may then check or delete the files.
+    synchronized void close() {
+        isClosed = true;
     }
 }

@@ -52,6 +52,8 @@ import org.junit.jupiter.api.io.TempDir;
 final class InboxTest {
     private static final String LOG_THREAD = "SegmentedRaftLogWorker.runWorker";
     private static final int GROUP = 1;
+    private static final List<Layout.Member> FOUNDERS =
+            IntStream.range(0, 3).mapToObj(node -> new Layout.Member(node, 0, "", 0, false)).toList();
     /// A response that is wrongly early comes within milliseconds.
     private static final Duration EARLY = Duration.ofMillis(300);
 
@@ -69,14 +71,16 @@ final class InboxTest {
         Random random = new Random(1);
         data = DataDirectory.open(root, 0, random);
         data.update(identity -> identity.asFounder(List.of(0, 1, 2)));
+        startGroups(random);
+        groups.ensure(GROUP, FOUNDERS);
+    }
+
+    private void startGroups(Random random) {
         groups = new Groups(data, new Peers(Peers.Seeds.of(client.session()), System::nanoTime),
-                new Surroundings(new Tables(client.session(), SystemSources.PACING, random, _ -> { }), ObjectHost.load(() -> 0),
-                        System::nanoTime,
-                        InstantSource.system(), random, _ -> 0, new Timeouts(Duration.ofSeconds(30)), () -> 700, () -> Condition.WELL,
-                        new Activity(System::nanoTime),
-                        failure::complete));
+                new Surroundings(new Tables(client.session(), SystemSources.PACING, random, _ -> { }), ObjectHost.load(System::nanoTime),
+                        System::nanoTime, InstantSource.system(), random, _ -> 0, new Timeouts(Duration.ofSeconds(30)), () -> 700,
+                        () -> Condition.WELL, new Activity(System::nanoTime), failure::complete));
         groups.start();
-        groups.ensure(GROUP, IntStream.range(0, 3).mapToObj(node -> new Layout.Member(node, 0, "", 0, false)).toList());
     }
 
     @AfterEach
@@ -200,17 +204,30 @@ final class InboxTest {
     }
 
     @Test
+    void aReplicaWithALogIsNotRestartedUnderATransfer_whileItShowsNoMembers() throws IOException {
+        disk.countDown();
+        assertAcknowledged(append(1, "entry"));
+        checkAtNextStart();
+        startGroups(new Random(2));
+        sendPiece("a", false);
+        assertThat(groups.progress().getFirst().voters()).isEmpty();
+
+        groups.ensure(GROUP, FOUNDERS);
+
+        assertThat(file("tmp").toFile().list()).containsExactly("snapshot-a");
+    }
+
+    @Test
     void aReplicaThatWasDeletedTakesNothingOfTheTimeWhenItWasAMember() {
         disk.countDown();
-        List<Layout.Member> founders = IntStream.range(0, 3).mapToObj(node -> new Layout.Member(node, 0, "", 0, false)).toList();
         groups.forget(GROUP);
-        groups.ensure(GROUP, founders);
+        groups.ensure(GROUP, FOUNDERS);
 
         assertThat(groups.progress().getFirst().voters()).isEmpty();
         assertThatThrownBy(() -> append(1, "of a deposed leader").join()).hasMessageContaining("admitted anew");
-        assertThatThrownBy(() -> offerSnapshot(5, founders)).hasMessageContaining("admitted anew");
-        assertThatThrownBy(() -> offerSnapshot(10, founders.subList(1, 3))).hasMessageContaining("admitted anew");
-        offerSnapshot(9, founders.subList(1, 3));
+        assertThatThrownBy(() -> offerSnapshot(5, FOUNDERS)).hasMessageContaining("admitted anew");
+        assertThatThrownBy(() -> offerSnapshot(10, FOUNDERS.subList(1, 3))).hasMessageContaining("admitted anew");
+        offerSnapshot(9, FOUNDERS.subList(1, 3));
         assertThatThrownBy(() -> send(Transport.VOTE, RequestVoteRequestProto.newBuilder().setServerRequest(from(2)).build()).join())
                 .hasMessageContaining("admitted anew");
         checkAtNextStart();
