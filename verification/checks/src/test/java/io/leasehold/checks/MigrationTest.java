@@ -9,6 +9,7 @@ import io.leasehold.rdma.Link;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.Members;
+import io.leasehold.structures.StructureInfo;
 import io.leasehold.testkit.Await;
 import io.leasehold.testsupport.Jvm;
 import io.leasehold.testsupport.Ports;
@@ -20,6 +21,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -109,9 +111,9 @@ final class MigrationTest {
     }
 
     private static void assertHoldsTheSame(Leasehold target, Leasehold source) {
+        Function<StructureInfo, List<?>> shape = info -> List.of(info.type(), info.codecs(), info.capacity(), info.visibility());
         assertThat(target.list()).hasSize(5).allSatisfy(info -> assertThat(info).returns(3, copy -> copy.replicas())
-                .usingRecursiveComparison().comparingOnlyFields("name", "kind", "shape")
-                .isEqualTo(source.describe(info.name()).orElseThrow()));
+                .extracting(shape).isEqualTo(shape.apply(source.describe(info.name()).orElseThrow())));
         var map = target.map("map", Codec.UTF_8, Codec.UTF_8).open();
         assertThat(Map.copyOf(map)).hasSize(152).isEqualTo(Map.copyOf(source.map("map", Codec.UTF_8, Codec.UTF_8).open()));
         assertThat(map.scan().filter(entry -> !entry.timeToLive().isZero())).singleElement()
