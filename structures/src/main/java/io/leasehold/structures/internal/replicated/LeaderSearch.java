@@ -83,7 +83,7 @@ final class LeaderSearch {
             } catch (NodeUnavailableException | OutcomeUnknownException e) {
                 isInDoubt |= changes && e.effect() == LeaseException.Effect.UNKNOWN;
                 obstacle = String.valueOf(e.getMessage());
-                attemptNanos += deadline.elapsedNanos() - startNanos >= limitNanos ? attemptNanos / 2 : 0;
+                attemptNanos += deadline.elapsedNanos() - startNanos >= limitNanos ? limitNanos / 2 : 0;
             } catch (RuntimeException e) {
                 throw isInDoubt ? inDoubt(String.valueOf(e.getMessage()), e) : e;
             }
