@@ -15,7 +15,7 @@
 
   <properties>
     <!-- The tests mostly wait for elections and syncs. -->
-    <forkCount>3</forkCount>
+    <forkCount>${test.forks.alone}</forkCount>
   </properties>
 
   <dependencies>
