@@ -20,7 +20,7 @@ public final class RedisObjects implements ObjectWorkload.Store {
         connections = new PerThread<>(() -> new Jedis(primary.host(), primary.port(), TIMEOUT_MILLIS));
     }
 
-    /// @param primary what [ReplicatedRedis#start] has returned
+    /// Takes what [ReplicatedRedis#start] has returned.
     public static ObjectWorkload.Opener at(Connector primary) {
         return () -> new RedisObjects((JedisConnector) primary);
     }

@@ -200,7 +200,7 @@ public final class KnownMembers {
                 return !seeds.isList ? likeliest : listed(node).filter(_ -> moved.contains(node)).orElse(current);
             }
 
-            /// A session that began at the roster's address must not depend on it while one of the program's leads to the node.
+            // A session that began at the roster's address must not depend on it while one of the program's leads to the node.
             @Override
             public void noteFailure() {
                 if (!seedAddresses().contains(route)) {
