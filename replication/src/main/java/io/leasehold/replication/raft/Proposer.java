@@ -164,6 +164,11 @@ public final class Proposer {
     /// A copy has all writes that were acknowledged before a read came if an authority has lasted since, or if an entry has been committed
     /// since. It holds only committed writes, so the authority need not outlast the read.
     private CompletableFuture<Response> read(int slot, Spec spec, boolean trustsClocks, Function<Held, CompletableFuture<Answer>> reading) {
+        Gate.Authority known = gate.authority();
+        Held present = replica.find(slot);
+        if (trustsClocks && present != null && known != null && known.isMostlyLeft(node.clock().getAsLong())) {
+            return respondWith(reading.apply(present));
+        }
         CompletableFuture<Response> proof = trustsClocks ? authorise(slot, spec)
                 : propose(Command.repeatable(slot, new Operation.Count()), spec, 0);
         CompletableFuture<Void> ended = new CompletableFuture<>();
@@ -172,12 +177,20 @@ public final class Proposer {
             case Answer.Authority _, Answer.Value _ -> {
                 Held held = replica.find(slot);
                 yield held == null ? CompletableFuture.completedFuture(redirect())
-                        : cancelledBy(ended, reading.apply(held)).thenApply(answer -> new Response(replica.timeMicros(), answer));
+                        : cancelledBy(ended, respondWith(reading.apply(held)));
             }
             default -> proof;
         });
         CompletableFuture<Response> _ = result.whenComplete((_, _) -> ended.complete(null));
         return result;
+    }
+
+    private CompletableFuture<Response> respondWith(CompletableFuture<Answer> answer) {
+        CompletableFuture<Response> response = answer.thenApply(found -> new Response(replica.timeMicros(), found));
+        if (!response.isDone()) {
+            CompletableFuture<Response> _ = response.whenComplete((_, _) -> answer.cancel(false));
+        }
+        return response;
     }
 
     /// A dependent stage does not pass a cancellation back. Clients repeat what has timed out, so queries that nobody awaits would pile up.
