@@ -260,6 +260,7 @@ final class WordCountTest {
     }
 
     @Test
+    @Tag("long")
     void saysWhatIsWrong_commandLine() throws Exception {
         for (List<String> arguments : List.of(List.of("--consumers", "0"), List.of("--nonsense"), List.of("no-such-file"),
                 List.of("--consumers", "1", "--kill-consumer"), List.of("--node"), List.of("--device", "rxe0"),

@@ -115,7 +115,8 @@ final class MapEventsTest {
     @Test
     void aSubscriptionEndsWithItsHandle_itsMap_orTheRightToRead() {
         AtomicBoolean mayListen = new AtomicBoolean(true);
-        cluster.options = cluster.options.withPolicy((principal, _, _) -> !principal.equals("guest") || mayListen.get());
+        cluster.options = cluster.options.withPolicy((principal, _, _) -> !principal.equals("guest") || mayListen.get())
+                .withTerms(Duration.ofSeconds(2), cluster.options.sessionTerm());
         Leasehold owner = alone();
         AtomicInteger told = new AtomicInteger();
         Subscription destroyed = map(owner).events().open().listen(_ -> { }, told::incrementAndGet);

@@ -219,6 +219,7 @@ final class KvsClientsTest {
     }
 
     @Test
+    @Tag("long")
     void saysWhatIsWrong_commandLine() throws Exception {
         for (Map.Entry<List<String>, String> wrong : Map.of(List.of("--port", "65536"), "no number from 0 to 65535", List.of("--nonsense"),
                 "unknown argument '--nonsense'", List.of("--node", "a", "--conf", "b"), "leave one out", List.of("--node"),

@@ -141,6 +141,7 @@ final class KvsServersTest {
     }
 
     @Test
+    @Tag("long")
     void aFailureOfTheMapIsALineThatSaysWhatHappened_memoryUsedUp() {
         try (KvsWorld world = new KvsWorld(16); TextClient client = new TextClient(world.start().address())) {
             String value = "x".repeat(1_000_000);

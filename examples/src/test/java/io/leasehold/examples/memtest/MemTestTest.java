@@ -17,6 +17,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -50,6 +51,7 @@ final class MemTestTest {
     }
 
     @Test
+    @Tag("long")
     void nothingIsLeft_andAWrongByteIsFound() {
         List<MemoryNode> nodes = new ArrayList<>();
         for (int i = 0; i < 2; i++) {
