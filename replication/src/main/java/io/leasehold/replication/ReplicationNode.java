@@ -180,17 +180,21 @@ public final class ReplicationNode implements DurableNode {
                 group -> Math.min(roomBytes(), neighbours.roomBytes(group)), timeouts,
                 () -> neighbours.mayIncludeEarlierRelease() ? Entry.Authorise.USUAL_MILLIS : timeouts.authorityMillis(), health::condition,
                 activity, this::fail);
-        if (data.identity().hasJoined()) {
-            admission.requireOwnCluster();
-            Groups _ = startGroups(others, surroundings);
-        }
         Watchdog watchdog = new Watchdog(data, () -> Optional.ofNullable(groups), health, timeouts, options.clock(), activity,
                 this::fail);
         watchdog.start(this::isControlThreadResponding);
         closers.push(watchdog::close);
+        if (data.identity().hasJoined()) {
+            admission.requireOwnCluster();
+            Groups _ = startGroups(others, surroundings);
+        }
         Thread keeper = Threads.daemon("leasehold-keeper-" + self)
                 .start(() -> keep(admission, neighbours, client, surroundings));
         closers.push(() -> stop(keeper, neighbours));
+        if (stopping.getCount() == 0) {
+            // A group has failed while others were loading, so closing has missed the groups.
+            closeInBackground();
+        }
         node.whenEnded().whenComplete((_, cause) -> {
             if (cause != null) {
                 fail(cause);

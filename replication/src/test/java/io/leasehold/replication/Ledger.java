@@ -29,6 +29,8 @@ public final class Ledger implements ObjectType<long[], Ledger.Step, Long> {
     public static final AtomicInteger OVERFLOWS_LEFT = new AtomicInteger();
     public static final AtomicInteger COMPARISONS = new AtomicInteger();
     public static final Semaphore STALLED = new Semaphore(0);
+    /// Whoever takes its permit keeps snapshots from loading.
+    static final Semaphore RESTORING = new Semaphore(1);
     private static final Phaser PAIR = new Phaser(2);
     private static final AtomicInteger RUNNING = new AtomicInteger();
     private static final AtomicBoolean HAS_OVERLAPPED = new AtomicBoolean();
@@ -192,6 +194,8 @@ public final class Ledger implements ObjectType<long[], Ledger.Step, Long> {
 
     @Override
     public long[] restore(DataInput in) throws IOException {
+        RESTORING.acquireUninterruptibly();
+        RESTORING.release();
         long[] state = create();
         for (int account = 0; account < ACCOUNTS; account++) {
             state[account] = in.readLong();

@@ -20,6 +20,7 @@ import io.leasehold.lease.Quota;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.replication.Ledger.Step;
 import io.leasehold.replication.Ledger.Verb;
+import io.leasehold.replication.disk.GroupFiles;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.KeyOrder;
 import io.leasehold.structures.Leasehold;
@@ -33,6 +34,7 @@ import io.leasehold.structures.internal.retry.Retry;
 import io.leasehold.structures.internal.retry.SystemSources;
 import io.leasehold.structures.internal.retry.TimeLimit;
 import io.leasehold.testkit.Await;
+import java.io.File;
 import java.io.IOException;
 import java.net.URL;
 import java.nio.file.Path;
@@ -41,6 +43,7 @@ import java.util.Collections;
 import java.util.Enumeration;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
@@ -102,6 +105,31 @@ final class ObjectsTest {
             client.destroy(client.describe("ledger").orElseThrow());
             assertThatThrownBy(() -> ledger.apply(MIX)).isInstanceOf(NoSuchNameException.class);
             assertThatThrownBy(() -> ledger.apply(READ)).isInstanceOf(NoSuchNameException.class);
+        }
+    }
+
+    @Tag("long")
+    @Test
+    void aGroupServesWhileAnotherIsStillLoading() {
+        try (TestCluster cluster = new TestCluster(root, 1)) {
+            Leasehold client = cluster.connect();
+            ReplicatedObject<Step, Long> ledger = client.object("ledger", LEDGER).timeout(LONG).replicas(1).open();
+            ledger.apply(MIX);
+            client.map("filler", Codec.INT, Codec.BYTES).timeout(LONG).replicas(1).open().set(0, new byte[9 << 20]);
+            File snapshots = GroupFiles.snapshots(GroupFiles.of(cluster.directory(0), GROUP)).toFile();
+            Await.until(LONG, "a snapshot and its digest", () -> snapshots.exists() && snapshots.list().length == 2);
+            cluster.stop(0);
+
+            Ledger.RESTORING.acquireUninterruptibly();
+            CompletableFuture<?> started = CompletableFuture.runAsync(() -> cluster.start(0));
+            try {
+                Await.until(LONG, "the object loads", Ledger.RESTORING::hasQueuedThreads);
+                assertThat(client.describe("ledger")).isPresent();
+            } finally {
+                Ledger.RESTORING.release();
+                started.join();
+            }
+            assertThat(ledger.apply(READ)).isOne();
         }
     }
 
