@@ -138,6 +138,18 @@ final class RemoteCacheTest {
     }
 
     @Test
+    void aCacheThatCannotGrowItsIndexTakesEachNewKey() {
+        cluster.options = NodeOptions.ofMemory(2 << 20);
+        var cache = bytes(alone()).maximumSize(1 << 20).path(AccessPath.CALLS).open();
+        IntStream.range(0, 800).forEach(key -> cache.put(-1 - key, new byte[3000]));
+        for (int key = 0; key < 3000; key++) {
+            int fresh = key;
+            Await.until(Duration.ofSeconds(20), "it keeps key " + key, () -> cache.asMap().put(fresh, new byte[1]) != null);
+        }
+        assertThat(List.copyOf(cache.asMap().keySet())).hasSize((int) cache.stats().size());
+    }
+
+    @Test
     void entriesExpireAfterWriteAndAfterAccess() {
         cluster.options = cluster.options.withTerms(LONG, Duration.ofHours(1)).withClock(() -> System.nanoTime() + skippedNanos.get());
         var cache = texts(alone()).expireAfterWrite(Duration.ofMinutes(12)).expireAfterAccess(Duration.ofMinutes(6)).path(AccessPath.CALLS)

@@ -125,11 +125,12 @@ public final class ManagedMap {
         if (eviction != null && stored == null) {
             int splitBytes = 2 * map.root().shape().bytes();
             boolean lacksSlot = map.fullSubtable() != 0 && !memory.has(HeapKind.INDEX, splitBytes);
-            if (lacksSlot && memory.tryReserve(HeapKind.INDEX, splitBytes)) {
+            if (fits && lacksSlot) {
+                makeSlot(splitBytes);
                 return false;
             }
             // A cache cannot tell two keys of one hash apart, so it keeps the first.
-            fits &= !lacksSlot && eviction.peek(map.hash()) == null;
+            fits &= eviction.peek(map.hash()) == null;
         }
         long deadline = deadlineOf(lifeNanos);
         long expiry = expiryOf(deadline);
@@ -151,6 +152,14 @@ public final class ManagedMap {
             announceGone(map.made(), Event.Type.EVICTED);
         }
         return true;
+    }
+
+    /// On a full node the index cannot grow, and evicting the coldest entries may never free a slot for this key.
+    private void makeSlot(int splitBytes) {
+        // Asking for memory leaves the gate, so the buckets have to be read again.
+        if (!memory.tryReserve(HeapKind.INDEX, splitBytes) && find(false) == null && map.fullSubtable() != 0) {
+            boolean _ = map.onNeighbour(evictions, hash -> remove(hash, Event.Type.EVICTED));
+        }
     }
 
     private long deadlineOf(long lifeNanos) {

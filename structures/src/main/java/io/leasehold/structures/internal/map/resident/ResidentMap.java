@@ -14,6 +14,7 @@ import io.leasehold.structures.internal.map.layout.KeyValueBlock;
 import io.leasehold.structures.internal.map.layout.MapRoot;
 import io.leasehold.structures.internal.map.layout.MapTraits;
 import io.leasehold.structures.internal.map.layout.SlotWord;
+import io.leasehold.structures.internal.map.layout.SubtableShape;
 import io.leasehold.structures.internal.map.resize.Resizer;
 import io.leasehold.structures.internal.map.state.SizeCounters;
 import io.leasehold.structures.internal.memory.Memory;
@@ -149,6 +150,20 @@ public final class ResidentMap {
     /// The subtable of the key's buckets if the last lookup has found neither the key nor room for it; otherwise 0.
     public long fullSubtable() {
         return index == NONE && pair.chooseEmpty(hash) == BucketPair.FULL ? subtable : 0;
+    }
+
+    /// Passes the hash of one of the keys that fill the [buckets][#fullSubtable] to `action`, and then returns to the present key.
+    ///
+    /// @param turn chooses among them
+    public boolean onNeighbour(long turn, LongPredicate action) {
+        int slot = Math.floorMod(turn, BucketPair.WORDS);
+        found.read(memory, SlotWord.address(pair.word(SubtableShape.isHeader(slot) ? slot + 1 : slot)), KeyValueBlock.HEADER_BYTES);
+        int ownBytes = keyBytes;
+        try {
+            return action.test(found.hash());
+        } finally {
+            key(source, keyAt, ownBytes);
+        }
     }
 
     /// Lets go of the last request, and of the room for a long block.
