@@ -30,6 +30,12 @@ import io.leasehold.structures.ObjectOperationException;
 import io.leasehold.structures.ObjectType;
 import io.leasehold.structures.RemoteSortedMap;
 import io.leasehold.structures.ReplicatedObject;
+import io.leasehold.structures.internal.replicated.ClusterClient;
+import io.leasehold.structures.internal.replicated.protocol.Answer;
+import io.leasehold.structures.internal.replicated.protocol.Command;
+import io.leasehold.structures.internal.replicated.protocol.Operation;
+import io.leasehold.structures.internal.replicated.protocol.Request;
+import io.leasehold.structures.internal.replicated.protocol.Response;
 import io.leasehold.structures.internal.retry.Retry;
 import io.leasehold.structures.internal.retry.SystemSources;
 import io.leasehold.structures.internal.retry.TimeLimit;
@@ -43,6 +49,7 @@ import java.util.Collections;
 import java.util.Enumeration;
 import java.util.Map;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.stream.IntStream;
@@ -130,6 +137,21 @@ final class ObjectsTest {
                 started.join();
             }
             assertThat(ledger.apply(READ)).isOne();
+        }
+    }
+
+    @Test
+    void theRetryOfALongCommandIsAnsweredWithoutAnEntry() {
+        try (Leasehold client = Leasehold.embedded(root)) {
+            client.memory("memory", 4 << 20).timeout(LONG).replicas(1).open().fetchAndAdd(0, 1);
+            ClusterClient raw = TestCluster.raw(client.session());
+            int slot = raw.onCatalogue(new Operation.Find("memory"), raw.begin("ls")).structure().orElseThrow().places().getFirst().slot();
+            Request.Body write = new Request.Propose(new Command(new UUID(1, 1), 1, 0, slot, new Operation.Write(0, new byte[3 << 20])));
+            Response first = raw.tell(GROUP, write, raw.begin("write")).response();
+
+            assertThat(first.answer()).isEqualTo(new Answer.Value(0));
+            // Each entry advances the time that a response tells.
+            assertThat(raw.tell(GROUP, write, raw.begin("retry")).response()).isEqualTo(first);
         }
     }
 
