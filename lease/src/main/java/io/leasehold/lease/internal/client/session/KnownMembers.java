@@ -38,6 +38,8 @@ public final class KnownMembers {
     private final NavigableMap<Integer, Listing> listings = new ConcurrentSkipListMap<>();
     /// What the nodes at the addresses of a list have said their numbers are.
     private final Map<EndpointAddress, Integer> said = new ConcurrentHashMap<>();
+    /// The roster has none for a node that has left, whose replacement may come to the same.
+    private final Map<Integer, String> lastAddresses = new ConcurrentHashMap<>();
     /// The nodes whose address in the roster has changed, so that the program's is out of date.
     private final Set<Integer> moved = ConcurrentHashMap.newKeySet();
     private volatile boolean isOutOfOrder;
@@ -75,9 +77,10 @@ public final class KnownMembers {
         return core.callHere("read the roster", new ReadRoster(from), RosterPage.class);
     }
 
-    void merge(Listing listing) {
+    synchronized void merge(Listing listing) {
         Listing before = listings.get(listing.node());
-        if (!listings.merge(listing.node(), listing, Listing::later).address().equals((before == null ? listing : before).address())) {
+        Listing now = listings.merge(listing.node(), listing, Listing::later);
+        if (!now.hasLeft() && !now.address().equals(lastAddresses.put(now.node(), now.address())) && before != null) {
             moved.add(listing.node());
         }
     }
