@@ -17,6 +17,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -26,6 +27,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// Which nodes a cluster has and where they are, by what the program has named or discovered, and by the nodes' rosters. Thread-safe.
 public final class KnownMembers {
@@ -38,11 +40,10 @@ public final class KnownMembers {
     private final NavigableMap<Integer, Listing> listings = new ConcurrentSkipListMap<>();
     /// What the nodes at the addresses of a list have said their numbers are.
     private final Map<EndpointAddress, Integer> said = new ConcurrentHashMap<>();
-    /// The roster has none for a node that has left, whose replacement may come to the same.
-    private final Map<Integer, String> lastAddresses = new ConcurrentHashMap<>();
     /// The nodes whose address in the roster has changed, so that the program's is out of date.
     private final Set<Integer> moved = ConcurrentHashMap.newKeySet();
     private volatile boolean isOutOfOrder;
+    volatile boolean isDurable;
     private volatile long digest;
 
     /// What the session needs of a `Cluster`.
@@ -61,6 +62,7 @@ public final class KnownMembers {
         if (!core.offers(Feature.MOVES)) {
             return;
         }
+        isDurable = core.offers(Feature.REPLICATION);
         RosterPage first = page(core, 0);
         if (first.digest() != digest) {
             List<Listing> page = first.listings();
@@ -77,10 +79,9 @@ public final class KnownMembers {
         return core.callHere("read the roster", new ReadRoster(from), RosterPage.class);
     }
 
-    synchronized void merge(Listing listing) {
+    void merge(Listing listing) {
         Listing before = listings.get(listing.node());
-        Listing now = listings.merge(listing.node(), listing, Listing::later);
-        if (!now.hasLeft() && !now.address().equals(lastAddresses.put(now.node(), now.address())) && before != null) {
+        if (!listings.merge(listing.node(), listing, Listing::later).address().equals((before == null ? listing : before).address())) {
             moved.add(listing.node());
         }
     }
@@ -192,7 +193,7 @@ public final class KnownMembers {
     Route following(int node, EndpointAddress route) {
         return new Route() {
             private final AtomicBoolean isFirst = new AtomicBoolean(true);
-            private volatile EndpointAddress current = route;
+            private volatile @Nullable EndpointAddress fallback;
 
             @Override
             public EndpointAddress get() {
@@ -200,17 +201,22 @@ public final class KnownMembers {
                     return route;
                 }
                 EndpointAddress likeliest = routes(node).getFirst();
-                return !seeds.isList ? likeliest : listed(node).filter(_ -> moved.contains(node)).orElse(current);
+                return !seeds.isList ? likeliest : Objects.requireNonNullElse(fallback, usual());
             }
 
-            // A session that began at the roster's address must not depend on it while one of the program's leads to the node.
+            private EndpointAddress usual() {
+                return listed(node).filter(_ -> moved.contains(node)).orElse(route);
+            }
+
+            // A session must not depend on the roster's address while one of the program's leads to the node. Only a durable node is
+            // sure to have stopped where it was replaced.
             @Override
             public void noteFailure() {
-                if (!seedAddresses().contains(route)) {
-                    List<EndpointAddress> all = Stream.concat(Stream.of(route),
-                            seedAddresses().stream().filter(address -> said.getOrDefault(address, node) == node)).toList();
-                    current = all.get((all.indexOf(current) + 1) % all.size());
-                }
+                List<EndpointAddress> others = seedAddresses().contains(usual()) || (moved.contains(node) && !isDurable) ? List.of()
+                        : seedAddresses().stream().filter(address -> said.getOrDefault(address, node) == node).toList();
+                EndpointAddress failed = fallback;
+                int next = failed == null ? 0 : others.indexOf(failed) + 1;
+                fallback = next < others.size() ? others.get(next) : null;
             }
         };
     }
