@@ -111,7 +111,7 @@ public final class Groups implements AutoCloseable {
         try {
             while (loader.isAlive()) {
                 Uninterruptibles.joinUninterruptibly(loader, START_POLL);
-                serveEach(division -> division.getInfo().getLifeCycleState() == LifeCycle.State.RUNNING);
+                serveEach(Groups::hasStarted);
             }
             boolean _ = Futures.getDone(loading);
             serveEach(_ -> true);
@@ -119,6 +119,16 @@ public final class Groups implements AutoCloseable {
             Uninterruptibles.joinUninterruptibly(loader);
             close();
             throw failure(e);
+        }
+    }
+
+    /// Ratis says that a replica runs a moment before that has its applier, and throws until then.
+    private static boolean hasStarted(RaftServer.Division division) {
+        try {
+            long _ = division.getInfo().getLastAppliedIndex();
+            return division.getInfo().getLifeCycleState() == LifeCycle.State.RUNNING;
+        } catch (IllegalStateException _) {
+            return false;
         }
     }
 
