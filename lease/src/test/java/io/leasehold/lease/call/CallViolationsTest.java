@@ -28,7 +28,7 @@ import io.leasehold.rdma.QueuePairState;
 import io.leasehold.rdma.RdmaException;
 import io.leasehold.testkit.Await;
 import java.lang.foreign.Arena;
-import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
@@ -74,7 +74,7 @@ final class CallViolationsTest {
         return Stream.of(new CallCodec.Message(1, List.of()),
                 new CallCodec.Message(0, List.of(new Response(1, 0))),
                 new CallCodec.Message(0, List.of(incomplete, incomplete)),
-                new CallCodec.Message(0, List.of(incomplete, new Data(1, MemorySegment.ofArray(new byte[3])))),
+                new CallCodec.Message(0, List.of(incomplete, new Data(1, ByteBuffer.allocate(3)))),
                 new CallCodec.Message(0, List.of(new Request(1, READING, 1, false, Caller.PAYLOAD_BYTES_MAX + 1))));
     }
 
@@ -85,10 +85,10 @@ final class CallViolationsTest {
         try (Arena arena = Arena.ofShared();
                 MemoryRegion buffer = domain.register(arena.allocate(256), Set.of(AccessFlag.LOCAL_WRITE));
                 CallConnection connection = connect(raw.id)) {
-            CallCodec.encodeHeader(message.credits(), buffer.memory());
+            CallCodec.encodeHeader(message.credits(), buffer.memory().asByteBuffer());
             int length = CallCodec.HEADER_BYTES;
             for (CallFrame frame : message.frames()) {
-                length = CallCodec.encode(frame, buffer.memory(), length);
+                length = CallCodec.encode(frame, buffer.memory().asByteBuffer(), length);
             }
             assertThat(connection.queuePair().newSendBatch().send(0, buffer, 0, length).post()).isEqualTo(PostStatus.POSTED);
 

@@ -21,6 +21,7 @@ import io.leasehold.lease.internal.protocol.LeaseCopy;
 import io.leasehold.lease.internal.protocol.MalformedMessageException;
 import io.leasehold.rdma.EndpointAddress;
 import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -52,7 +53,7 @@ public final class LeaseDecoders {
                                 new NameEntry(Kind.NAMED, "zoë", 8)), 9),
                         new ControlMessage.Failed(ControlMessage.Reason.CONFLICT, "later")).map(LeaseDecoders::encoded).toList()),
                 new Decoder("call message", LeaseDecoders::calls, List.of(encoded(new CallCodec.Message(3, List.of(
-                        new CallFrame.Request(1, "provider", 2, true, 3), new CallFrame.Data(1, MemorySegment.ofArray(new byte[3])),
+                        new CallFrame.Request(1, "provider", 2, true, 3), new CallFrame.Data(1, ByteBuffer.wrap(new byte[3])),
                         new CallFrame.Response(1, 0), new CallFrame.Cancel(2), new CallFrame.Aborted(2, "withdrawn"),
                         new CallFrame.Refused(3, new ControlMessage.Failed(ControlMessage.Reason.CONFLICT, "later")))), 256))),
                 new Decoder("wait for a change", LeaseDecoders::awaitChange,
@@ -78,17 +79,17 @@ public final class LeaseDecoders {
 
     private static byte[] encoded(CallCodec.Message message, int bytesMax) {
         byte[] bytes = new byte[bytesMax];
-        CallCodec.encodeHeader(message.credits(), MemorySegment.ofArray(bytes));
+        CallCodec.encodeHeader(message.credits(), ByteBuffer.wrap(bytes));
         int length = CallCodec.HEADER_BYTES;
         for (CallFrame frame : message.frames()) {
-            length = CallCodec.encode(frame, MemorySegment.ofArray(bytes), length);
+            length = CallCodec.encode(frame, ByteBuffer.wrap(bytes), length);
         }
         return Arrays.copyOf(bytes, length);
     }
 
     private static void calls(byte[] bytes) {
         try {
-            promise(Arrays.equals(encoded(CallCodec.decode(MemorySegment.ofArray(bytes)), bytes.length), bytes), "a message has one form");
+            promise(Arrays.equals(encoded(CallCodec.decode(ByteBuffer.wrap(bytes)), bytes.length), bytes), "a message has one form");
         } catch (MalformedMessageException e) {
             // Refused.
             return;

@@ -1,7 +1,7 @@
 package io.leasehold.lease.internal.call;
 
 import io.leasehold.lease.internal.protocol.MalformedMessageException;
-import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
 
 /// A payload whose fragments are arriving. Not thread-safe.
 public final class Assembly {
@@ -12,12 +12,12 @@ public final class Assembly {
         payload = new byte[payloadBytes];
     }
 
-    public void append(MemorySegment fragment) throws MalformedMessageException {
-        if (fragment.byteSize() > payload.length - receivedBytes) {
+    public void append(ByteBuffer fragment) throws MalformedMessageException {
+        if (fragment.remaining() > payload.length - receivedBytes) {
             throw new MalformedMessageException("a payload is longer than the " + payload.length + " bytes that were announced");
         }
-        MemorySegment.copy(fragment, 0, MemorySegment.ofArray(payload), receivedBytes, fragment.byteSize());
-        receivedBytes += (int) fragment.byteSize();
+        fragment.get(fragment.position(), payload, receivedBytes, fragment.remaining());
+        receivedBytes += fragment.remaining();
     }
 
     public boolean isComplete() {

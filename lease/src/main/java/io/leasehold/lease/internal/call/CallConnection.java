@@ -20,7 +20,7 @@ import io.leasehold.rdma.SendBatch;
 import io.leasehold.rdma.WorkCompletion;
 import io.leasehold.rdma.WorkCompletionOpcode;
 import java.lang.foreign.Arena;
-import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.EnumSet;
@@ -47,6 +47,7 @@ public final class CallConnection implements AutoCloseable {
     private final Deque<Runnable> closers = new ArrayDeque<>();
     private final CompletionQueue completions;
     private final MemoryRegion buffers;
+    private final ByteBuffer bytes;
     private final QueuePair queuePair;
     private final SendBatch batch;
     private final WorkCompletion completion = new WorkCompletion();
@@ -65,6 +66,7 @@ public final class CallConnection implements AutoCloseable {
             closers.push(arena::close);
             buffers = domain.register(arena.allocate(offset(RECEIVES + SENDS), PAGE_BYTES), EnumSet.of(AccessFlag.LOCAL_WRITE));
             closers.push(buffers::close);
+            bytes = buffers.memory().asByteBuffer();
             completions = device.createCompletionQueue(RECEIVES + SENDS);
             closers.push(completions::close);
             queuePair = queuePairs.apply(QueuePairOptions.of(completions, completions).withDepth(SENDS, RECEIVES).withMaxInlineBytes(0));
@@ -113,7 +115,7 @@ public final class CallConnection implements AutoCloseable {
     }
 
     private void deliver(int slot, int lengthBytes, Receiver receiver) throws MalformedMessageException {
-        CallCodec.Message message = CallCodec.decode(buffers.memory().asSlice(offset(slot), lengthBytes));
+        CallCodec.Message message = CallCodec.decode(bytes.slice(offset(slot), lengthBytes));
         credits += message.credits();
         if (credits > RECEIVES || creditsOwed == RECEIVES) {
             throw new MalformedMessageException("the peer returned or spent credits that it did not have");
@@ -130,8 +132,8 @@ public final class CallConnection implements AutoCloseable {
     /// @throws RdmaException if the connection has broken
     public void send(Outbox outbox) {
         while (sendsPosted - sendsCompleted < SENDS && hasMessage(outbox)) {
-            long offset = offset(RECEIVES + (int) (sendsPosted % SENDS));
-            MemorySegment message = buffers.memory().asSlice(offset, MESSAGE_BYTES);
+            int offset = offset(RECEIVES + (int) (sendsPosted % SENDS));
+            ByteBuffer message = bytes.slice(offset, MESSAGE_BYTES);
             CallCodec.encodeHeader(creditsOwed, message);
             batch.send(sendsPosted, buffers, offset, outbox.fill(message));
             creditsOwed = 0;
@@ -155,8 +157,8 @@ public final class CallConnection implements AutoCloseable {
         }
     }
 
-    private static long offset(int slot) {
-        return (long) slot * MESSAGE_BYTES;
+    private static int offset(int slot) {
+        return slot * MESSAGE_BYTES;
     }
 
     /// Disconnects and frees everything, which a paused peer can delay. After a failure the rest stays allocated, because the device may

@@ -3,7 +3,7 @@ package io.leasehold.lease.internal.call;
 import io.leasehold.lease.internal.protocol.CallCodec;
 import io.leasehold.lease.internal.protocol.CallFrame;
 import io.leasehold.lease.internal.protocol.CallFrame.Data;
-import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.SequencedMap;
@@ -24,13 +24,13 @@ public final class Outbox {
 
     private static final class Transfer {
         final CallFrame frame;
-        final MemorySegment payload;
+        final byte[] payload;
         boolean hasStarted;
         int sentBytes;
 
         Transfer(CallFrame frame, byte[] payload) {
             this.frame = frame;
-            this.payload = MemorySegment.ofArray(payload);
+            this.payload = payload;
         }
     }
 
@@ -71,14 +71,14 @@ public final class Outbox {
     }
 
     /// Writes frames after the header of `message`, and returns the length of the message.
-    int fill(MemorySegment message) {
+    int fill(ByteBuffer message) {
         int position = CallCodec.HEADER_BYTES;
         for (int i = 0; i < lanes.size(); i++) {
             SequencedMap<Long, Transfer> lane = lanes.get((firstLane + i) % lanes.size());
-            while (!lane.isEmpty() && message.byteSize() - position >= CallCodec.FRAME_BYTES_MAX) {
+            while (!lane.isEmpty() && message.limit() - position >= CallCodec.FRAME_BYTES_MAX) {
                 Transfer transfer = lane.firstEntry().getValue();
                 position = writeNext(transfer, message, position);
-                if (transfer.sentBytes == transfer.payload.byteSize()) {
+                if (transfer.sentBytes == transfer.payload.length) {
                     lane.pollFirstEntry();
                     onSent.accept(transfer.frame.call());
                 }
@@ -88,14 +88,14 @@ public final class Outbox {
         return position;
     }
 
-    private static int writeNext(Transfer transfer, MemorySegment message, int position) {
+    private static int writeNext(Transfer transfer, ByteBuffer message, int position) {
         if (!transfer.hasStarted) {
             transfer.hasStarted = true;
             return CallCodec.encode(transfer.frame, message, position);
         }
-        long room = message.byteSize() - position - CallCodec.DATA_OVERHEAD_BYTES;
-        int length = (int) Math.min(room, transfer.payload.byteSize() - transfer.sentBytes);
-        Data data = new Data(transfer.frame.call(), transfer.payload.asSlice(transfer.sentBytes, length));
+        int room = message.limit() - position - CallCodec.DATA_OVERHEAD_BYTES;
+        int length = Math.min(room, transfer.payload.length - transfer.sentBytes);
+        Data data = new Data(transfer.frame.call(), ByteBuffer.wrap(transfer.payload, transfer.sentBytes, length));
         transfer.sentBytes += length;
         return CallCodec.encode(data, message, position);
     }

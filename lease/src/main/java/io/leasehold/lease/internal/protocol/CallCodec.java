@@ -10,7 +10,7 @@ import io.leasehold.lease.internal.protocol.CallFrame.Request;
 import io.leasehold.lease.internal.protocol.CallFrame.Response;
 import io.leasehold.lease.internal.protocol.ControlMessage.Failed;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
-import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -65,18 +65,18 @@ public final class CallCodec {
     }
 
     /// Writes the first [#HEADER_BYTES] of `message`.
-    public static void encodeHeader(int credits, MemorySegment message) {
+    public static void encodeHeader(int credits, ByteBuffer message) {
         new MessageWriter(message, 0).u8(VERSION).u8(credits);
     }
 
     /// Writes `frame` at `position` of `message`, and returns the position after it.
-    public static int encode(CallFrame frame, MemorySegment message, int position) {
+    public static int encode(CallFrame frame, ByteBuffer message, int position) {
         MessageWriter out = new MessageWriter(message, position);
         switch (frame) {
             case Request(long call, String provider, long allocation, boolean isUpdate, int payloadBytes) ->
                 out.u8(REQUEST).u64(call).text(provider, PROVIDER_BYTES_MAX).u64(allocation).bool(isUpdate).u32(payloadBytes);
             case Response(long call, int payloadBytes) -> out.u8(RESPONSE).u64(call).u32(payloadBytes);
-            case Data(long call, MemorySegment bytes) -> out.u8(DATA).u64(call).bytes(bytes);
+            case Data(long call, ByteBuffer bytes) -> out.u8(DATA).u64(call).bytes(bytes);
             case Cancel(long call) -> out.u8(CANCEL).u64(call);
             case Refused(long call, Failed(Reason reason, String detail)) ->
                 out.u8(REFUSED).u64(call).u8(WireCode.of(reason)).text(detail, ControlCodec.DETAIL_BYTES_MAX);
@@ -86,7 +86,7 @@ public final class CallCodec {
     }
 
     /// Reads a whole message, so that no frame of a malformed one takes effect.
-    public static Message decode(MemorySegment message) throws MalformedMessageException {
+    public static Message decode(ByteBuffer message) throws MalformedMessageException {
         MessageReader in = new MessageReader(message, 0);
         int version = in.u8();
         if (version != VERSION) {

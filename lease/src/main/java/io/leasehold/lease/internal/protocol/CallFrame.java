@@ -1,7 +1,7 @@
 package io.leasehold.lease.internal.protocol;
 
 import io.leasehold.lease.internal.protocol.ControlMessage.Failed;
-import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
 
 /// A part of a message on a call queue pair; [CallCodec] has the layouts.
 ///
@@ -23,7 +23,7 @@ public sealed interface CallFrame {
     }
 
     /// The next bytes of a payload. A decoded frame points into the message, and is valid only as long as that is.
-    record Data(long call, MemorySegment bytes) implements CallFrame {
+    record Data(long call, ByteBuffer bytes) implements CallFrame {
     }
 
     /// The client withdraws a call, and sends no more of its payload.

@@ -191,7 +191,7 @@ public final class ControlCodec {
             case ControlMessage.Request request -> writeRequest(request, writer);
             case ControlMessage.Reply reply -> writeReply(reply, writer);
         }
-        into.set(MessageWriter.U32, LENGTH_OFFSET, writer.position());
+        new MessageWriter(into, LENGTH_OFFSET).u32(writer.position());
         return writer.position();
     }
 

@@ -1,9 +1,9 @@
 package io.leasehold.lease.internal.protocol;
 
-import static java.lang.foreign.ValueLayout.JAVA_BYTE;
-
+import com.google.common.base.Utf8;
 import java.lang.foreign.MemorySegment;
-import java.nio.charset.CharacterCodingException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -11,28 +11,32 @@ import java.util.function.ToIntFunction;
 
 /// A cursor that reads what a [MessageWriter] wrote, and trusts nothing of it.
 final class MessageReader {
-    private final MemorySegment from;
-    private long position;
+    private final ByteBuffer from;
+    private int position;
 
-    MessageReader(MemorySegment from, long position) {
-        this.from = from;
+    MessageReader(MemorySegment from, int position) {
+        this(from.asByteBuffer(), position);
+    }
+
+    MessageReader(ByteBuffer from, int position) {
+        this.from = from.order(ByteOrder.LITTLE_ENDIAN);
         this.position = position;
     }
 
     int u8() throws MalformedMessageException {
-        return Byte.toUnsignedInt(from.get(JAVA_BYTE, advance(1)));
+        return Byte.toUnsignedInt(from.get(advance(1)));
     }
 
     int u16() throws MalformedMessageException {
-        return Short.toUnsignedInt(from.get(MessageWriter.U16, advance(2)));
+        return Short.toUnsignedInt(from.getShort(advance(2)));
     }
 
     int u32() throws MalformedMessageException {
-        return from.get(MessageWriter.U32, advance(4));
+        return from.getInt(advance(4));
     }
 
     long u64() throws MalformedMessageException {
-        return from.get(MessageWriter.U64, advance(8));
+        return from.getLong(advance(8));
     }
 
     boolean bool() throws MalformedMessageException {
@@ -83,36 +87,37 @@ final class MessageReader {
         if (length > maxBytes) {
             throw new MalformedMessageException("text of " + length + " bytes announced, at most " + maxBytes);
         }
-        long at = advance(length);
-        try {
-            return StandardCharsets.UTF_8.newDecoder().decode(from.asSlice(at, length).asByteBuffer()).toString();
-        } catch (CharacterCodingException e) {
+        int at = advance(length);
+        byte[] utf8 = new byte[length];
+        from.get(at, utf8);
+        if (!Utf8.isWellFormed(utf8)) {
             throw new MalformedMessageException("text at byte " + at + " is no UTF-8");
         }
+        return new String(utf8, StandardCharsets.UTF_8);
     }
 
     /// Bytes after their number, as a slice of the message.
-    MemorySegment bytes() throws MalformedMessageException {
+    ByteBuffer bytes() throws MalformedMessageException {
         int length = u16();
-        return from.asSlice(advance(length), length);
+        return from.slice(advance(length), length);
     }
 
     boolean hasMore() {
-        return position < from.byteSize();
+        return position < from.limit();
     }
 
     /// Checks that nothing follows.
     void end() throws MalformedMessageException {
-        if (position != from.byteSize()) {
-            throw new MalformedMessageException((from.byteSize() - position) + " bytes follow the message");
+        if (position != from.limit()) {
+            throw new MalformedMessageException((from.limit() - position) + " bytes follow the message");
         }
     }
 
-    private long advance(int bytes) throws MalformedMessageException {
-        long at = position;
-        if (bytes > from.byteSize() - at) {
+    private int advance(int bytes) throws MalformedMessageException {
+        int at = position;
+        if (bytes > from.limit() - at) {
             throw new MalformedMessageException(
-                    "message ends at byte " + from.byteSize() + ", " + bytes + " more expected at byte " + at);
+                    "message ends at byte " + from.limit() + ", " + bytes + " more expected at byte " + at);
         }
         position = at + bytes;
         return at;

@@ -1,52 +1,49 @@
 package io.leasehold.lease.internal.protocol;
 
-import static java.lang.foreign.ValueLayout.JAVA_BYTE;
-
+import com.google.common.base.Utf8;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import java.nio.CharBuffer;
-import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 
 /// A cursor that writes little-endian fields one after the other.
 ///
 /// What does not fit, or is longer than the protocol allows, is a fault of the caller: an [IllegalArgumentException].
 final class MessageWriter {
-    static final ValueLayout.OfShort U16 = ValueLayout.JAVA_SHORT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
-    static final ValueLayout.OfInt U32 = ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
-    static final ValueLayout.OfLong U64 = ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
+    /// Each access to a segment would take the interpreter and the JIT compiler through a dozen methods.
+    private final ByteBuffer into;
+    private int position;
 
-    private final MemorySegment into;
-    private long position;
+    MessageWriter(MemorySegment into, int position) {
+        this(into.asByteBuffer(), position);
+    }
 
-    MessageWriter(MemorySegment into, long position) {
-        this.into = into;
+    MessageWriter(ByteBuffer into, int position) {
+        this.into = into.order(ByteOrder.LITTLE_ENDIAN);
         this.position = position;
     }
 
     int position() {
-        return (int) position;
+        return position;
     }
 
     MessageWriter u8(int value) {
-        into.set(JAVA_BYTE, advance(1), (byte) value);
+        into.put(advance(1), (byte) value);
         return this;
     }
 
     MessageWriter u16(int value) {
-        into.set(U16, advance(2), (short) value);
+        into.putShort(advance(2), (short) value);
         return this;
     }
 
     MessageWriter u32(int value) {
-        into.set(U32, advance(4), value);
+        into.putInt(advance(4), value);
         return this;
     }
 
     MessageWriter u64(long value) {
-        into.set(U64, advance(8), value);
+        into.putLong(advance(8), value);
         return this;
     }
 
@@ -64,33 +61,32 @@ final class MessageWriter {
 
     /// Text of up to `maxBytes` bytes of UTF-8, after their number.
     MessageWriter text(String value, int maxBytes) {
-        ByteBuffer utf8;
+        int length;
         try {
-            utf8 = StandardCharsets.UTF_8.newEncoder().encode(CharBuffer.wrap(value));
-        } catch (CharacterCodingException e) {
+            length = Utf8.encodedLength(value);
+        } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException("text has half a surrogate pair", e);
         }
-        int length = utf8.remaining();
         if (length > maxBytes) {
             throw new IllegalArgumentException("text of " + length + " bytes of UTF-8, at most " + maxBytes);
         }
         u16(length);
-        MemorySegment.copy(MemorySegment.ofBuffer(utf8), 0, into, advance(length), length);
+        into.put(advance(length), value.getBytes(StandardCharsets.UTF_8));
         return this;
     }
 
     /// Up to 65,535 bytes, after their number.
-    MessageWriter bytes(MemorySegment value) {
-        int length = Math.toIntExact(value.byteSize());
+    MessageWriter bytes(ByteBuffer value) {
+        int length = value.remaining();
         count(length, 0xffff, "bytes");
-        MemorySegment.copy(value, 0, into, advance(length), length);
+        into.put(advance(length), value, value.position(), length);
         return this;
     }
 
-    private long advance(int bytes) {
-        long at = position;
-        if (bytes > into.byteSize() - at) {
-            throw new IllegalArgumentException("message is longer than " + into.byteSize() + " bytes");
+    private int advance(int bytes) {
+        int at = position;
+        if (bytes > into.limit() - at) {
+            throw new IllegalArgumentException("message is longer than " + into.limit() + " bytes");
         }
         position = at + bytes;
         return at;

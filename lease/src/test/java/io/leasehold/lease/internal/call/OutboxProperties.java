@@ -7,7 +7,7 @@ import io.leasehold.lease.internal.protocol.CallFrame;
 import io.leasehold.lease.internal.protocol.CallFrame.Data;
 import io.leasehold.lease.internal.protocol.CallFrame.Response;
 import io.leasehold.lease.internal.protocol.MalformedMessageException;
-import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -22,7 +22,7 @@ final class OutboxProperties {
     private final List<Long> sent = new ArrayList<>();
     private final Outbox outbox = new Outbox(sent::add);
     private final Map<Long, Assembly> received = new HashMap<>();
-    private final MemorySegment message = MemorySegment.ofArray(new byte[CallCodec.MESSAGE_BYTES]);
+    private final ByteBuffer message = ByteBuffer.wrap(new byte[CallCodec.MESSAGE_BYTES]);
 
     private void put(long call, byte[] payload) {
         outbox.put(new Response(call, payload.length), payload);
@@ -30,7 +30,7 @@ final class OutboxProperties {
 
     private void transferOneMessage() throws MalformedMessageException {
         CallCodec.encodeHeader(0, message);
-        for (CallFrame frame : CallCodec.decode(message.asSlice(0, outbox.fill(message))).frames()) {
+        for (CallFrame frame : CallCodec.decode(message.slice(0, outbox.fill(message))).frames()) {
             if (frame instanceof Response response) {
                 received.put(frame.call(), new Assembly(response.payloadBytes()));
             } else {

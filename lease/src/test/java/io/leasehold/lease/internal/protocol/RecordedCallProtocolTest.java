@@ -12,6 +12,7 @@ import io.leasehold.lease.internal.protocol.CallFrame.Response;
 import io.leasehold.lease.internal.protocol.ControlMessage.Failed;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
 import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.UUID;
@@ -29,17 +30,16 @@ final class RecordedCallProtocolTest {
 
     private static void assertEncodes(CallFrame frame, byte[] recorded) {
         byte[] written = new byte[recorded.length];
-        CallCodec.encodeHeader(9, MemorySegment.ofArray(written));
-        assertThat(CallCodec.encode(frame, MemorySegment.ofArray(written), CallCodec.HEADER_BYTES)).isEqualTo(recorded.length);
+        CallCodec.encodeHeader(9, ByteBuffer.wrap(written));
+        assertThat(CallCodec.encode(frame, ByteBuffer.wrap(written), CallCodec.HEADER_BYTES)).isEqualTo(recorded.length);
         assertThat(written).isEqualTo(recorded);
     }
 
     private static void assertRecorded(CallFrame frame, String hex) throws MalformedMessageException {
         byte[] recorded = bytes("01 09" + hex);
         assertEncodes(frame, recorded);
-        CallCodec.Message message = CallCodec.decode(MemorySegment.ofArray(recorded));
+        CallCodec.Message message = CallCodec.decode(ByteBuffer.wrap(recorded));
         assertThat(message.credits()).isEqualTo(9);
-        // Segments are compared by address, so the decoded frame is compared by its encoding.
         assertThat(message.frames()).singleElement().satisfies(decoded -> assertEncodes(decoded, recorded));
     }
 
@@ -47,7 +47,7 @@ final class RecordedCallProtocolTest {
     void framesKeepTheirBytes() throws MalformedMessageException {
         assertRecorded(new Request(CALL, "ab", 0x11, true, 0x04020000), "01 0807060504030201 0200 6162 1100000000000000 01 00000204");
         assertRecorded(new Response(CALL, 0x0100), "02 0807060504030201 00010000");
-        assertRecorded(new Data(CALL, MemorySegment.ofArray(bytes("aabbcc"))), "03 0807060504030201 0300 aabbcc");
+        assertRecorded(new Data(CALL, ByteBuffer.wrap(bytes("aabbcc"))), "03 0807060504030201 0300 aabbcc");
         assertRecorded(new Cancel(CALL), "04 0807060504030201");
         assertRecorded(new Refused(CALL, new Failed(Reason.NO_SUCH_NAME, "é")), "05 0807060504030201 07 0200 c3a9");
         assertRecorded(new Aborted(CALL, "x"), "06 0807060504030201 0100 78");
