@@ -24,6 +24,7 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
@@ -211,34 +212,40 @@ public final class ReplicatedMap<K, V> implements MapStore<K, V> {
 
     private void runAll(String operation, List<K> keys, IntFunction<Intent<V>> intents) {
         Deadline deadline = client.begin(operation + what);
+        if (keys.size() == 1) {
+            Step only = new Step(keys.getFirst(), intents.apply(0));
+            runAll(partitionOf(only.key), List.of(only), deadline);
+            return;
+        }
         // Partitions are equal by identity, since their readers are.
         Map<Partition, List<Step>> steps = IntStream.range(0, keys.size()).mapToObj(i -> new Step(keys.get(i), intents.apply(i)))
                 .collect(Collectors.groupingBy(step -> partitionOf(step.key)));
-        steps.forEach((partition, some) -> {
-            try {
-                runAll(partition, some, deadline);
-            } finally {
-                for (Step step : some) {
-                    if (step.intent.writes()) {
-                        partition.events.noteWrite(step.key);
-                    }
-                }
-            }
-        });
+        steps.forEach((partition, some) -> runAll(partition, some, deadline));
     }
 
     private void runAll(Partition partition, List<Step> steps, Deadline deadline) {
         RetryBudget budget = new RetryBudget(deadline);
-        List<Step> open = steps;
-        for (int losses = 0;; losses++) {
-            decide(partition, open.stream().filter(step -> step.edit == null).toList());
-            propose(partition, open.stream().filter(step -> !step.isDone).toList(), deadline);
-            open = open.stream().filter(step -> !step.isDone).toList();
-            if (open.isEmpty()) {
-                return;
+        List<Step> open = new ArrayList<>(steps);
+        try {
+            for (int losses = 0;; losses++) {
+                List<Step> undecided = new ArrayList<>(open);
+                undecided.removeIf(step -> step.edit != null);
+                decide(partition, undecided);
+                open.removeIf(step -> step.isDone);
+                propose(partition, open, deadline);
+                open.removeIf(step -> step.isDone);
+                if (open.isEmpty()) {
+                    return;
+                }
+                budget.lostRace();
+                pacing().backOff(losses, BACKOFF_MIN_NANOS, BACKOFF_MAX_NANOS);
             }
-            budget.lostRace();
-            pacing().backOff(losses, BACKOFF_MIN_NANOS, BACKOFF_MAX_NANOS);
+        } finally {
+            for (Step step : steps) {
+                if (step.intent.writes()) {
+                    partition.events.noteWrite(step.key);
+                }
+            }
         }
     }
 
@@ -254,7 +261,10 @@ public final class ReplicatedMap<K, V> implements MapStore<K, V> {
     }
 
     private void propose(Partition partition, List<Step> steps, Deadline deadline) {
-        List<Edit> edits = steps.stream().map(step -> Objects.requireNonNull(step.edit)).toList();
+        List<Edit> edits = new ArrayList<>(steps.size());
+        for (Step step : steps) {
+            edits.add(Objects.requireNonNull(step.edit));
+        }
         int done = 0;
         while (done < steps.size()) {
             List<Edit> some = Operation.firstBatch(edits.subList(done, edits.size()), edit -> edit.key().length + edit.value().length);
