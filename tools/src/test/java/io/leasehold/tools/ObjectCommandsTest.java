@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// The commands on sorted maps and arenas, at a node in another process.
+/// The commands on the library's objects and on arenas, at a node in another process.
 @Tag("long")
 @Timeout(120)
 final class ObjectCommandsTest {
@@ -61,6 +61,31 @@ final class ObjectCommandsTest {
             assertThat(client.list()).isEmpty();
             shell.ok("restore", dump, "--replicas", "1");
             shell.ok("restore", dump, "--replace");
+            try (RemoteArena arena = client.arena().named("heap").open()) {
+                assertThat(arena.getLong(arena.root())).isEqualTo(777);
+            }
+        }
+    }
+
+    @Test
+    void aPriorityQueueAGraphAndAReplicatedArenaAreDumpedDestroyedAndRestored(@TempDir Path root) throws IOException {
+        try (Shell.Node node = Shell.Node.start("--data", root.resolve("data")); Leasehold client = Leasehold.connect(node.address())) {
+            Shell shell = new Shell(node.address());
+            client.priorityQueue("votes", Codec.UTF_8).replicas(1).open().insert("é", -3);
+            client.graph("roads", Codec.LONG).replicas(1).open().addEdge(1L, 2L);
+            try (RemoteArena arena = client.arena().named("heap").replicas(1).open()) {
+                arena.setRoot(arena.malloc(8));
+                arena.putLong(arena.root(), 777);
+            }
+            Path dump = root.resolve("all.dump");
+
+            shell.ok("dump", dump);
+            List.of("votes", "roads", "heap").forEach(name -> shell.ok("destroy", name));
+            assertThat(client.list()).isEmpty();
+            shell.ok("restore", dump);
+
+            assertThat(client.priorityQueue("votes", Codec.UTF_8).open().top(2)).containsExactly(Map.entry("é", -3L));
+            assertThat(client.graph("roads", Codec.LONG).open().neighbours(2L)).containsExactly(1L);
             try (RemoteArena arena = client.arena().named("heap").open()) {
                 assertThat(arena.getLong(arena.root())).isEqualTo(777);
             }

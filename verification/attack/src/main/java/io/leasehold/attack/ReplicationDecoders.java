@@ -3,6 +3,7 @@ package io.leasehold.attack;
 import static io.leasehold.attack.Decoder.promise;
 import static io.leasehold.attack.RendezvousDecoders.text;
 
+import io.leasehold.structures.Codec;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
 import io.leasehold.structures.internal.replicated.protocol.Command;
 import io.leasehold.structures.internal.replicated.protocol.Edit;
@@ -14,8 +15,11 @@ import io.leasehold.structures.internal.replicated.protocol.Response;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
 import io.leasehold.structures.internal.replicated.protocol.Structure;
 import io.leasehold.structures.internal.sorted.KeyRange;
+import io.leasehold.structures.internal.sorted.KeyedOperation;
+import io.leasehold.structures.internal.sorted.PriorityQueueType;
 import io.leasehold.structures.internal.sorted.SortedOperation;
 import io.leasehold.structures.internal.sorted.SortedResult;
+import io.leasehold.structures.internal.value.ArrayCodec;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -38,8 +42,15 @@ final class ReplicationDecoders {
                         List.of(SortedOperation.Write.of(List.of(Edit.reading(text("key")))).encode(),
                                 new SortedOperation.Scan(KeyRange.only(text("key")), true, 3, true).encode(),
                                 new SortedOperation.Poll(KeyRange.ALL, false).encode())),
+                operations("priority queue operation", new PriorityQueueType().operations(),
+                        new KeyedOperation<>(PriorityQueueType.Verb.ADD, text("one"), text("other"), 3)),
                 new Decoder("sorted map result", bytes -> message(bytes, SortedResult::decode, SortedResult::encode),
                         List.of(new SortedResult(1, List.of(Map.entry(text("key"), text("value"))), true).encode())));
+    }
+
+    private static <O> Decoder operations(String name, Codec<O> codec, O sample) {
+        return new Decoder(name, bytes -> message(bytes, in -> ArrayCodec.decode(codec, in), one -> ArrayCodec.encode(codec, one)),
+                List.of(ArrayCodec.encode(codec, sample)));
     }
 
     private static List<byte[]> requests() {
