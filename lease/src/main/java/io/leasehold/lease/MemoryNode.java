@@ -12,6 +12,8 @@ import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.RdmaDevice;
 import io.leasehold.rdma.Rendezvous;
 import io.leasehold.rdma.internal.shared.InternalApi;
+import io.leasehold.rdma.internal.stream.StreamHandler;
+import io.leasehold.rdma.internal.stream.StreamRequest;
 import io.leasehold.rdma.text.FileWatch;
 import java.lang.System.Logger.Level;
 import java.security.SecureRandom;
@@ -99,7 +101,11 @@ public final class MemoryNode implements AutoCloseable {
         // The device may bring the first client before the rest of the node is made.
         CompletableFuture<NodeControl> ready = new CompletableFuture<>();
         NodeFabric.Limits limits = new NodeFabric.Limits(LeaseRegister.ROUND_MAX, ControlConnection.COMPLETIONS_MAX, settings.threads());
-        NodeFabric fabric = NodeFabric.open(device, owned, options, limits, request -> ready.join().onRequest(request));
+        NodeFabric fabric = NodeFabric.open(device, owned, options, limits, request -> {
+            if (!(replication instanceof StreamHandler members && request instanceof StreamRequest stream && members.handle(stream))) {
+                ready.join().onRequest(request);
+            }
+        });
         FileWatch files = new FileWatch();
         try {
             if (settings.tls().isEnabled()) {

@@ -81,6 +81,16 @@ final class Health {
         return report;
     }
 
+    /// Whether the last round has found a trouble, its aftermath, or a probe that was already under way in the round before.
+    boolean needsWatching() {
+        return !report.isSettled() || disk.nanos > 0 || control.nanos > 0;
+    }
+
+    /// Whether a probe is under way.
+    boolean isProbing() {
+        return diskProbes.get() % 2 == 1 || controlProbes.get() % 2 == 1;
+    }
+
     /// Runs and times one sync.
     void probeDisk(Runnable sync) {
         long startNanos = clock.getAsLong();

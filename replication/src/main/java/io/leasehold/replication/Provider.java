@@ -1,11 +1,14 @@
 package io.leasehold.replication;
 
 import com.google.common.base.Throwables;
+import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.call.Call;
 import io.leasehold.lease.call.CallProvider;
 import io.leasehold.lease.internal.names.ReservedNames;
 import io.leasehold.rdma.internal.shared.Threads;
+import io.leasehold.rdma.internal.stream.StreamHandler;
+import io.leasehold.rdma.internal.stream.StreamRequest;
 import io.leasehold.replication.disk.DataDirectory;
 import io.leasehold.replication.objects.ObjectHost;
 import io.leasehold.replication.raft.Groups;
@@ -14,6 +17,7 @@ import io.leasehold.replication.state.Catalogue;
 import io.leasehold.replication.state.Held;
 import io.leasehold.replication.state.HeldObject;
 import io.leasehold.replication.state.Structures;
+import io.leasehold.replication.stream.IncomingStreams;
 import io.leasehold.structures.internal.replicated.Checkups;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
 import io.leasehold.structures.internal.replicated.protocol.Command;
@@ -33,11 +37,12 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Serves the calls of clients and of other nodes. Thread-safe.
-final class Provider implements CallProvider {
+final class Provider implements CallProvider, StreamHandler, IncomingStreams.Service {
     private static final int NAMES_MAX = 256;
     private static final Duration CHECKUP_TIMEOUT = Duration.ofSeconds(1);
 
@@ -49,13 +54,21 @@ final class Provider implements CallProvider {
     private final Supplier<Answer.Status> status;
     private final Health health;
     private final Exports exports;
-    /// Ratis may block, as to store a vote, and a connection's thread must not.
+    private final IncomingStreams streams;
+    /// Ratis may block, as to store a vote, and the thread of a session's connection must not.
     private final ExecutorService raftThreads =
             Executors.newCachedThreadPool(Threads.daemon("leasehold-raft").factory());
 
+    /// How a request has come.
+    ///
+    /// @param bytes its length
+    /// @param mayBlock whether its thread serves nothing else
+    private record Origin(String principal, int bytes, boolean mayBlock) {
+    }
+
     /// @param groups gives `null` until the node has joined its cluster
     Provider(Guard guard, ReplicaQuotas quotas, ObjectHost objects, DataDirectory data, Supplier<@Nullable Groups> groups,
-            Supplier<Answer.Status> status, Health health) {
+            Supplier<Answer.Status> status, Health health, LongSupplier clock) {
         this.guard = guard;
         this.quotas = quotas;
         this.objects = objects;
@@ -64,6 +77,7 @@ final class Provider implements CallProvider {
         this.status = status;
         this.health = health;
         exports = new Exports(guard, raftThreads);
+        streams = new IncomingStreams(data.identity().node(), this, clock);
     }
 
     @Override
@@ -79,20 +93,49 @@ final class Provider implements CallProvider {
 
     @Override
     public CompletableFuture<byte[]> serve(Call call) {
+        return serve(call.principal(), call.request(), false);
+    }
+
+    @Override
+    public boolean handle(StreamRequest request) {
+        return streams.handle(request);
+    }
+
+    @Override
+    public boolean admits(String principal) {
+        return guard.may(principal, Guard.RAFT, true);
+    }
+
+    @Override
+    public CompletableFuture<byte[]> serveMember(byte[] request) {
+        return serve(AccessPolicy.NODE_PRINCIPAL, request, true);
+    }
+
+    @Override
+    public void onHangUp(int node) {
+        Groups all = groups.get();
+        if (all != null) {
+            all.suspect(node);
+        }
+    }
+
+    private CompletableFuture<byte[]> serve(String principal, byte[] bytes, boolean mayBlock) {
         Request request;
         try {
-            request = Request.decode(call.request());
+            request = Request.decode(bytes);
         } catch (IllegalArgumentException e) {
             return CompletableFuture.completedFuture(new Response(0, new Answer.Invalid(String.valueOf(e.getMessage()))).encode());
         }
-        CompletableFuture<Response> response = serve(call, request);
+        CompletableFuture<Response> response = serve(new Origin(principal, bytes.length, mayBlock), request);
         CompletableFuture<byte[]> encoded = response.thenApply(Response::encode);
-        // A dependent stage does not pass a cancellation back.
-        CompletableFuture<byte[]> _ = encoded.whenComplete((_, _) -> response.cancel(false));
+        if (!encoded.isDone()) {
+            // A dependent stage does not pass a cancellation back.
+            CompletableFuture<byte[]> _ = encoded.whenComplete((_, _) -> response.cancel(false));
+        }
         return encoded;
     }
 
-    private CompletableFuture<Response> serve(Call call, Request request) {
+    private CompletableFuture<Response> serve(Origin call, Request request) {
         long cluster = data.identity().cluster();
         if (request.cluster() != 0 && cluster != 0 && request.cluster() != cluster) {
             return now(new Answer.OtherCluster());
@@ -109,9 +152,8 @@ final class Provider implements CallProvider {
         }
         if (all != null && request.body() instanceof Request.Raft raft) {
             guard.check(call.principal(), Guard.RAFT, true);
-            return CompletableFuture.completedFuture(raft).thenComposeAsync(message -> receive(all, request.group(), message), raftThreads)
-                    .handle((reply, failure) -> new Response(0, failure == null ? new Answer.Data(reply)
-                            : new Answer.Invalid(Throwables.getRootCause(failure).toString())));
+            return call.mayBlock() ? receive(all, request.group(), raft)
+                    : CompletableFuture.completedFuture(raft).thenComposeAsync(one -> receive(all, request.group(), one), raftThreads);
         }
         Proposer proposer = all == null ? null : all.proposer(request.group());
         if (all == null || proposer == null) {
@@ -127,15 +169,20 @@ final class Provider implements CallProvider {
                 : onStructure(call, request, proposer, all.catalogue());
     }
 
-    private static CompletableFuture<byte[]> receive(Groups all, int group, Request.Raft raft) {
+    private static CompletableFuture<Response> receive(Groups all, int group, Request.Raft raft) {
         try {
-            return all.receive(group, raft);
-        } catch (IOException e) {
-            return CompletableFuture.failedFuture(e);
+            return all.receive(group, raft)
+                    .handle((reply, failure) -> new Response(0, failure == null ? new Answer.Data(reply) : refusal(failure)));
+        } catch (IOException | RuntimeException e) {
+            return now(refusal(e));
         }
     }
 
-    private CompletableFuture<Response> onCatalogue(Call call, Request request, Proposer proposer, Groups all) {
+    private static Answer refusal(Throwable failure) {
+        return new Answer.Invalid(Throwables.getRootCause(failure).toString());
+    }
+
+    private CompletableFuture<Response> onCatalogue(Origin call, Request request, Proposer proposer, Groups all) {
         Catalogue catalogue = all.catalogue();
         if (request.body() instanceof Request.Demands) {
             guard.check(call.principal(), ReservedNames.MEMBERS, true);
@@ -159,7 +206,7 @@ final class Provider implements CallProvider {
         if (catalogue.layout().cluster() == 0) {
             return CompletableFuture.completedFuture(proposer.redirect());
         }
-        int bytes = call.request().length;
+        int bytes = call.bytes();
         return Catalogue.needsUpgrade(known) ? ifUpgraded(all, () -> proposer.propose(command, null, bytes))
                 : proposer.propose(command, null, bytes);
     }
@@ -179,7 +226,7 @@ final class Provider implements CallProvider {
         return new Response(0, new Answer.Data(new Encoder().list(page, (out, structure) -> structure.encode(out)).toBytes()));
     }
 
-    private CompletableFuture<Response> onStructure(Call call, Request request, Proposer proposer, Catalogue catalogue) {
+    private CompletableFuture<Response> onStructure(Origin call, Request request, Proposer proposer, Catalogue catalogue) {
         if (request.body() instanceof Request.Names || request.body() instanceof Request.Demands
                 || request.body() instanceof Request.OnLocks) {
             return now(new Answer.Invalid("only the catalogue has names and locks"));
@@ -210,12 +257,12 @@ final class Provider implements CallProvider {
         }
         if (request.body() instanceof Request.Propose(Command one)) {
             guard.checkChange(call.principal(), spec.target(), one.operation());
-            if (quotas.refuses(call.principal(), one.operation(), call.request().length)) {
+            if (quotas.refuses(call.principal(), one.operation(), call.bytes())) {
                 return now(new Answer.Full());
             }
         }
         return switch (request.body()) {
-            case Request.Propose(Command command) -> proposer.propose(command, spec, call.request().length);
+            case Request.Propose(Command command) -> proposer.propose(command, spec, call.bytes());
             case Request.Await await -> proposer.await(slot, await.forRoom());
             case Request.Events events ->
                 spec.hasEvents() ? proposer.events(events, spec) : now(new Answer.Invalid("'" + spec.name() + "' has no events"));
@@ -223,7 +270,7 @@ final class Provider implements CallProvider {
         };
     }
 
-    private CompletableFuture<Response> onObject(Call call, Request.Body body, Proposer proposer, int slot, Spec spec) {
+    private CompletableFuture<Response> onObject(Origin call, Request.Body body, Proposer proposer, int slot, Spec spec) {
         if (!spec.kind().isObject()) {
             return now(new Answer.Invalid("'" + spec.name() + "' is no object"));
         }
@@ -237,7 +284,7 @@ final class Provider implements CallProvider {
             return now(new Answer.Suspended(false, obstacle));
         }
         if (body instanceof Request.Propose(Command command) && command.operation() instanceof Operation.Invoke invoke) {
-            int bytes = call.request().length;
+            int bytes = call.bytes();
             Answer refusal = objects.refusal(spec, invoke.operation(), () -> quotas.refuses(call.principal(), invoke, bytes));
             return refusal != null ? now(refusal) : proposer.propose(command, spec, bytes);
         }
@@ -245,7 +292,7 @@ final class Provider implements CallProvider {
             guard.checkChange(call.principal(), spec.target(), load);
             int bytes = load.bytes().length;
             return !objects.hasRoomFor(bytes) || quotas.refuses(call.principal(), load, bytes) ? now(new Answer.Full())
-                    : ifUpgraded(Objects.requireNonNull(groups.get()), () -> proposer.propose(command, spec, call.request().length));
+                    : ifUpgraded(Objects.requireNonNull(groups.get()), () -> proposer.propose(command, spec, call.bytes()));
         }
         return proposer.query((Request.Query) body, spec);
     }
@@ -260,6 +307,7 @@ final class Provider implements CallProvider {
 
     @Override
     public void close() {
+        streams.close();
         raftThreads.shutdown();
     }
 }

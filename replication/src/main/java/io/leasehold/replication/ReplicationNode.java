@@ -1,6 +1,7 @@
 package io.leasehold.replication;
 
 import com.google.common.base.Preconditions;
+import com.google.common.base.Suppliers;
 import com.google.common.base.Throwables;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.lease.AccessPolicy;
@@ -23,6 +24,7 @@ import io.leasehold.replication.raft.Surroundings;
 import io.leasehold.replication.raft.Timeouts;
 import io.leasehold.replication.state.Entry;
 import io.leasehold.replication.state.Tables;
+import io.leasehold.replication.stream.OutgoingStreams;
 import io.leasehold.structures.internal.backup.Salvage;
 import io.leasehold.structures.internal.backup.Spool;
 import io.leasehold.structures.internal.replicated.ClusterClient;
@@ -52,15 +54,17 @@ import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// A memory node with its data directory, its groups and the thread that keeps them. Thread-safe.
 public final class ReplicationNode implements DurableNode {
     private static final System.Logger LOG = System.getLogger(ReplicationNode.class.getName());
     private static final Duration ROUND = Duration.ofMillis(100);
-    private static final Duration IDLE_ROUND = Duration.ofSeconds(1);
+    private static final Duration IDLE_ROUND = Duration.ofSeconds(5);
     private static final Duration STARTING_ROUND = Duration.ofMillis(10);
     private static final int ROUNDS_PER_POLL = 5;
     private static final Duration KEEPER_TIMEOUT = Duration.ofSeconds(3);
@@ -78,6 +82,7 @@ public final class ReplicationNode implements DurableNode {
     private final DataDirectory data;
     private final ObjectHost objects;
     private final Guard guard;
+    private final Provider provider;
     private final MemoryNode node;
     /// What has been opened, the last first.
     private final Deque<Runnable> closers = new ConcurrentLinkedDeque<>();
@@ -118,9 +123,9 @@ public final class ReplicationNode implements DurableNode {
         this.random = random;
         objects = ObjectHost.load(options.clock());
         guard = new Guard(options.policy(), new UUID(random.nextLong(), random.nextLong()).toString(), tls.authenticates());
-        node = MemoryNode.startDurable(options.withPolicy(guard), settings,
-                new Provider(guard, new ReplicaQuotas(guard, () -> groups, options.clock()), objects, data, () -> groups,
-                        this::status, health));
+        provider = new Provider(guard, new ReplicaQuotas(guard, () -> groups, options.clock()), objects, data, () -> groups, this::status,
+                health, options.clock());
+        node = MemoryNode.startDurable(options.withPolicy(guard), settings, provider);
         closers.push(data::close);
         closers.push(node::close);
     }
@@ -164,11 +169,15 @@ public final class ReplicationNode implements DurableNode {
         Pacing pacing = new SystemSources(options.clock(), SystemSources.PACING.random());
         Tables memory = new Tables(applier, pacing, random, this::requireFit);
         tables = memory;
-        Session own = connect(AccessPolicy.NODE_PRINCIPAL);
+        // Only the members that take no stream need it.
+        Supplier<Session> own = Suppliers.memoize(() -> connect(AccessPolicy.NODE_PRINCIPAL));
         int self = options.node();
         List<Integer> listed = members.isEmpty() ? List.of(self) : IntStream.range(0, members.size()).boxed().toList();
-        Peers others = new Peers(new Peers.Seeds(own, () -> listed,
-                number -> number == self ? own.successor(Duration.ZERO) : own.companion(members.get(number))), options.clock());
+        OutgoingStreams streams = new OutgoingStreams(self, provider::serveMember, options.device(), tls,
+                number -> addresses(number, members), options.clock());
+        closers.push(streams::close);
+        Peers others = new Peers(new Peers.Seeds(address -> own.get().companion(address), () -> listed,
+                number -> own.get().companion(members.get(number))), streams, options.clock());
         peers = others;
         others.bindTo(data.identity().cluster());
         ClusterClient client = new ClusterClient(others, TimeLimit.fixed(timeouts.stall()), pacing, random);
@@ -189,7 +198,7 @@ public final class ReplicationNode implements DurableNode {
             Groups _ = startGroups(others, surroundings);
         }
         Thread keeper = Threads.daemon("leasehold-keeper-" + self)
-                .start(() -> keep(admission, neighbours, client, surroundings));
+                .start(() -> keep(admission, neighbours, client, streams, surroundings));
         closers.push(() -> stop(keeper, neighbours));
         if (stopping.getCount() == 0) {
             // A group has failed while others were loading, so closing has missed the groups.
@@ -200,6 +209,12 @@ public final class ReplicationNode implements DurableNode {
                 fail(cause);
             }
         });
+    }
+
+    /// The listed address comes first, as among [Peers.Seeds].
+    private List<String> addresses(int member, List<String> listed) {
+        return Stream.concat(listed.stream().skip(member).limit(1),
+                Objects.requireNonNull(peers).layout().member(member).map(Layout.Member::address).stream()).toList();
     }
 
     private Groups startGroups(Peers others, Surroundings surroundings) {
@@ -214,10 +229,14 @@ public final class ReplicationNode implements DurableNode {
         Session session = Session.connect(node.address(), usual.withDevice(options.device().withAddress(options.device().host(), 0))
                 .withPrincipal(principal).withSpareQueuePairs(1), tls);
         closers.push(session::close);
+        if (ended.isDone()) {
+            session.close();
+        }
         return session;
     }
 
-    private void keep(Admission admission, Neighbours neighbours, ClusterClient client, Surroundings surroundings) {
+    private void keep(Admission admission, Neighbours neighbours, ClusterClient client, OutgoingStreams streams,
+            Surroundings surroundings) {
         try {
             Announcer announcer = new Announcer(node);
             while (!data.identity().hasJoined()) {
@@ -228,15 +247,17 @@ public final class ReplicationNode implements DurableNode {
             }
             Groups all = Objects.requireNonNullElseGet(groups, () -> startGroups(client.peers(), surroundings));
             Keeper keeper = new Keeper(data, all, admission, neighbours, client, health);
+            boolean isIdle = false;
             for (long round = 0; keeper.round(); round++) {
                 announcer.announce(client.peers().layout());
-                if (round % ROUNDS_PER_POLL == 0) {
+                if (isIdle || round % ROUNDS_PER_POLL == 0) {
                     neighbours.poll(!all.where(structures -> !structures.objects().isEmpty()).isEmpty());
+                    streams.closeUnused();
                 }
-                if (!health.report().troubles().isEmpty() || neighbours.missesAny()) {
+                if (neighbours.missesAny()) {
                     activity.note();
                 }
-                boolean _ = activity.rest(IDLE_ROUND);
+                isIdle = activity.rest(IDLE_ROUND);
                 // Clients wait for the first rounds.
                 if (stopping.await((round < ROUND.toMillis() ? STARTING_ROUND : ROUND).toMillis(), TimeUnit.MILLISECONDS)) {
                     return;

@@ -21,8 +21,8 @@ import org.apache.ratis.util.function.CheckedRunnable;
 /// nothing. Thread-safe.
 final class Watchdog implements AutoCloseable {
     private static final Duration ROUND = Duration.ofMillis(100);
-    /// With a round, this is the longest step that [Health] counts.
-    private static final Duration IDLE_REST = Duration.ofMillis(400);
+    /// An idle node may notice a hang so much later.
+    private static final Duration IDLE_REST = Duration.ofSeconds(2);
     /// An idle node syncs so often, to notice a disk that hangs.
     private static final int ROUNDS_PER_PROBE = 10;
     private static final int ELECTION_TIMEOUTS_PER_SCRUB = 20;
@@ -77,8 +77,11 @@ final class Watchdog implements AutoCloseable {
     }
 
     private void judge() throws IOException {
-        boolean _ = activity.rest(IDLE_REST);
+        boolean _ = health.isProbing() || activity.rest(IDLE_REST);
         health.judge(groups.get().map(Groups::vitals).orElse(List.of()));
+        if (health.needsWatching()) {
+            activity.note();
+        }
     }
 
     private void syncWatermarks() {

@@ -12,6 +12,7 @@ import com.google.common.io.RecursiveDeleteOption;
 import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.DurableNode;
 import io.leasehold.lease.LeaseException;
+import io.leasehold.lease.NodeSettings;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.replication.disk.GroupFiles;
 import io.leasehold.structures.Codec;
@@ -30,8 +31,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.apache.ratis.util.CodeInjectionForTesting;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -101,6 +104,29 @@ final class FailoverTest {
         }
         assertThat(met).doesNotHaveDuplicates().hasSize(3000);
         assertThat(keys).isExhausted();
+    }
+
+    @Test
+    void idleMembersNeedNeitherSessionsWithEachOtherNorMessagesOfRatis() {
+        TestCluster.awaitInSync(client, GROUP, 0, 1, 2);
+        client.close();
+        AtomicLong lastNanos = new AtomicLong(System.nanoTime());
+        List<String> messages = List.of("RaftServerImpl.appendEntries", "RaftServerImpl.requestVote");
+        messages.forEach(message -> CodeInjectionForTesting.put(message, (_, _, _) -> lastNanos.getAndSet(System.nanoTime()) != 0));
+        try {
+            Await.until(LONG, "four election timeouts have passed without one",
+                    () -> System.nanoTime() - lastNanos.get() > 4 * NodeSettings.DEFAULTS.electionTimeout().toNanos());
+            long quietNanos = lastNanos.get();
+            try (Leasehold other = cluster.connect()) {
+                other.map("map", Codec.INT, Codec.BYTES).open().put(0, new byte[0]);
+            }
+            assertThat(lastNanos).as("the test sees messages").doesNotHaveValue(quietNanos);
+        } finally {
+            messages.forEach(CodeInjectionForTesting::remove);
+        }
+
+        Await.until(LONG, "each has only the session of its applier",
+                () -> IntStream.range(0, 3).allMatch(node -> cluster.node(node).node().counts().sessions() == 1));
     }
 
     @Test

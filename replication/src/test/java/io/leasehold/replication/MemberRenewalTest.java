@@ -1,14 +1,19 @@
 package io.leasehold.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.DurableNode;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.NodeSettings;
+import io.leasehold.lease.OutcomeUnknownException;
+import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.Tls;
+import io.leasehold.replication.stream.OutgoingStreams;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.Leasehold;
+import io.leasehold.structures.internal.replicated.protocol.Request;
 import io.leasehold.testsupport.Certificates;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -58,6 +63,27 @@ final class MemberRenewalTest {
     }
 
     @Test
+    void theStreamOfAMemberEndsWithItsAuthority() throws IOException {
+        Certificates old = new Certificates(root);
+        Certificates next = new Certificates(root);
+        Certificates.Pair former = old.issue(AccessPolicy.NODE_PRINCIPAL);
+        Certificates.Pair own = next.issue(AccessPolicy.NODE_PRINCIPAL);
+        install(own, old, next);
+        Tls tls = Tls.builder().certificate(former.certificate(), former.key()).trust(next.authority()).build();
+        byte[] request = new Request(0, 0, new Request.Describe()).encode();
+        try (TestCluster cluster = new TestCluster(root, 1, NodeOptions.ofMemory(32 << 20), _ -> settings());
+                OutgoingStreams streams =
+                        new OutgoingStreams(1, null, DeviceOptions.soft(), tls, _ -> cluster.addresses(), System::nanoTime)) {
+            assertThat(streams.call(0, request, TestCluster.LONG)).isNotEmpty();
+
+            install(own, next);
+            assertThat(cluster.node(0).node().reload()).isTrue();
+
+            assertThatThrownBy(() -> streams.call(0, request, TestCluster.LONG)).isInstanceOf(OutcomeUnknownException.class);
+        }
+    }
+
+    @Test
     @Tag("long")
     void aClusterChangesItsAuthorityWithoutARestart() throws IOException {
         Certificates old = new Certificates(root);
@@ -74,7 +100,7 @@ final class MemberRenewalTest {
             assertThat(IntStream.range(0, 3)).allMatch(node -> cluster.node(node).node().reload());
             assertThat(map.put(1L, 2L)).isEqualTo(1);
 
-            // This ends all sessions between the members, which must dial again with the new certificate.
+            // This ends all streams between the members, which must dial again with the new certificate.
             install(after, next);
             assertThat(IntStream.range(0, 3)).allMatch(node -> cluster.node(node).node().reload());
             assertThat(map.put(1L, 3L)).isEqualTo(2);

@@ -11,18 +11,22 @@ import io.leasehold.lease.DurableNode;
 import io.leasehold.lease.NameEntry;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.NodeSettings;
+import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.PolicyFile;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.Link;
 import io.leasehold.rdma.Tls;
+import io.leasehold.replication.stream.OutgoingStreams;
 import io.leasehold.structures.AccessPath;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.RemoteLock;
 import io.leasehold.structures.StructureInfo;
 import io.leasehold.structures.internal.replicated.ClusterClient;
+import io.leasehold.structures.internal.replicated.protocol.Answer;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.replicated.protocol.Request;
+import io.leasehold.structures.internal.replicated.protocol.Response;
 import io.leasehold.testsupport.Certificates;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -114,6 +118,24 @@ final class SecuredClusterTest {
                 () -> raw.onCatalogue(new Operation.Moved(0, List.of(1)), raw.begin("test")))) {
             assertThatThrownBy(call).isInstanceOf(AccessDeniedException.class).hasMessageContaining("leasehold/raft");
         }
+    }
+
+    @Test
+    void onlyAMemberGetsAStream() {
+        Certificates.Pair member = authority.issue(AccessPolicy.NODE_PRINCIPAL);
+        byte[] request = new Request(0, 0, new Request.Describe()).encode();
+        try (OutgoingStreams admin = streams(Tls.builder().token("ops" + SECRET));
+                OutgoingStreams anonymous = streams(Tls.builder());
+                OutgoingStreams fellow = streams(Tls.builder().certificate(member.certificate(), member.key()))) {
+            assertThat(admin.call(0, request, TestCluster.LONG)).isNull();
+            assertThatThrownBy(() -> anonymous.call(0, request, TestCluster.LONG)).isInstanceOf(NodeUnavailableException.class);
+            assertThat(Response.decode(fellow.call(0, request, TestCluster.LONG)).answer()).isInstanceOf(Answer.Status.class);
+        }
+    }
+
+    private OutgoingStreams streams(Tls.Builder tls) {
+        return new OutgoingStreams(7, null, DeviceOptions.soft(), tls.trust(authority.authority()).build(), _ -> cluster.addresses(),
+                System::nanoTime);
     }
 
     @Test

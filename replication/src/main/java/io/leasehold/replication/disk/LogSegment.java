@@ -26,6 +26,7 @@ import org.jspecify.annotations.Nullable;
 final class LogSegment {
     private static final byte[] HEADER = "RaftLog1".getBytes(StandardCharsets.US_ASCII);
     private static final int SECTOR_BYTES = 512;
+    private static final byte[] ZEROES = new byte[8 * SECTOR_BYTES];
     private static final int VARINT_BYTES_MAX = 4;
     /// The protobuf tags of the term, with which each entry begins, and of the index, which entry 0 lacks.
     private static final byte TERM_TAG = 0x08;
@@ -73,6 +74,10 @@ final class LogSegment {
     LogSegment(Name name, long from) throws IOException {
         bytes = Files.readAllBytes(name.file());
         int length = bytes.length;
+        // Ratis fills a file ahead, and each scrub meets those zeroes.
+        while (length >= ZEROES.length && Arrays.equals(bytes, length - ZEROES.length, length, ZEROES, 0, ZEROES.length)) {
+            length -= ZEROES.length;
+        }
         while (length > 0 && bytes[length - 1] == 0) {
             length--;
         }

@@ -61,7 +61,7 @@ public final class Groups implements AutoCloseable {
     /// Ratis does not tell when a single group has started.
     private static final Duration START_POLL = Duration.ofMillis(10);
     /// Longer than the keeper of an idle node rests.
-    private static final long SOON_MICROS = 3_000_000;
+    private static final long SOON_MICROS = 7_000_000;
     private static final Duration RESIGN_TIMEOUT = Duration.ofSeconds(2);
     /// A follower gets the leadership only if it lacks fewer entries, since the group takes no writes until it has them.
     private static final long HANDOVER_LAG_MAX = 64;
@@ -146,7 +146,7 @@ public final class Groups implements AutoCloseable {
     }
 
     private void serve(int group) throws IOException {
-        running.put(group, Running.start(group, server.getDivision(Names.group(group)), data.root(), hasForgotten(group), node));
+        running.put(group, Running.start(group, server.getDivision(Names.group(group)), data.root(), hasForgotten(group), peers, node));
         startedNanos = node.clock().getAsLong();
     }
 
@@ -176,11 +176,28 @@ public final class Groups implements AutoCloseable {
 
     /// Handles a message from another replica. It may block, but not for the sync of an entry.
     public CompletableFuture<byte[]> receive(int group, Request.Raft call) throws IOException {
-        Running one = running.get(group);
-        if (one == null || muted.contains(group)) {
+        if (call.method() == Transport.HEARTBEATS) {
+            return CompletableFuture.completedFuture(Heartbeats.confirm(call.message(), beat -> {
+                Running follower = listening(beat.group());
+                return follower != null && follower.inbox().follows(beat);
+            }));
+        }
+        Running one = listening(group);
+        if (one == null) {
             throw new IOException("this node runs no replica of group " + group);
         }
-        return one.inbox().receive(call);
+        return call.method() == Transport.VACANCY ? CompletableFuture.completedFuture(one.vacancy().judge(call.message()))
+                : one.inbox().receive(call);
+    }
+
+    private @Nullable Running listening(int group) {
+        return muted.contains(group) ? null : running.get(group);
+    }
+
+    /// Has the groups that a member leads find out whether it has died.
+    public void suspect(int member) {
+        running.values().stream().filter(one -> !one.replica().isStopped() && !muted.contains(one.group()))
+                .forEach(one -> one.vacancy().suspect(member));
     }
 
     /// Has a replica take no messages, or take them again.

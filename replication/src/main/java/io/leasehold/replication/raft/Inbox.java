@@ -19,6 +19,7 @@ import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionReplyProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
+import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.thirdparty.com.google.protobuf.MessageLite;
@@ -67,6 +68,13 @@ final class Inbox {
             default -> throw Decoder.unknown("Raft method", call.method());
         };
         return reply.thenApply(MessageLite::toByteArray);
+    }
+
+    /// Restarts the election timeout, and returns true, if a heartbeat would have told this replica nothing else.
+    boolean follows(Heartbeats.Beat beat) {
+        DivisionInfo role = division.getInfo();
+        return role.getLeaderId() != null && role.getCurrentTerm() == beat.term() && !node.condition().get().isDiskHung()
+                && division.getRaftLog().getLastCommittedIndex() == beat.index() && ElectionTimer.restart(division);
     }
 
     /// A node that returns to a group has its old name, and none of its old promises. It must neither make a majority for a peer that has

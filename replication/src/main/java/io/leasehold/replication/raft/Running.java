@@ -5,6 +5,7 @@ import io.leasehold.replication.disk.Watermark;
 import io.leasehold.replication.state.Catalogue;
 import io.leasehold.replication.state.Contents;
 import io.leasehold.replication.state.Structures;
+import io.leasehold.structures.internal.replicated.Peers;
 import io.leasehold.structures.internal.replicated.protocol.Place;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -14,16 +15,17 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.raftlog.RaftLog;
 
 /// The parts of a replica that runs. Thread-safe.
-record Running(int group, RaftServer.Division division, Proposer proposer, Inbox inbox, Scrubber scrubber, Transfers transfers) {
+record Running(int group, RaftServer.Division division, Proposer proposer, Inbox inbox, Scrubber scrubber, Transfers transfers,
+        Vacancy vacancy) {
     /// @param root of the data directory
     /// @param hasForgotten whether this node has deleted an earlier replica of the group
-    static Running start(int group, RaftServer.Division division, Path root, boolean hasForgotten, Surroundings node) {
+    static Running start(int group, RaftServer.Division division, Path root, boolean hasForgotten, Peers peers, Surroundings node) {
         Replica replica = (Replica) division.getStateMachine();
         Proposer proposer = new Proposer(group, division.getRaftServer(), division.getInfo(), replica, node);
         Scrubber scrubber = new Scrubber(GroupFiles.of(root, group), replica.promises().watermark(), replica.snapshots());
         proposer.start();
         return new Running(group, division, proposer, new Inbox(group, division, replica, hasForgotten, node), scrubber,
-                new Transfers(group, scrubber, node.clock()));
+                new Transfers(group, scrubber, node.clock()), new Vacancy(group, division, peers, node));
     }
 
     Replica replica() {

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.RaftConfigKeys;
 import org.apache.ratis.conf.RaftProperties;
+import org.apache.ratis.metrics.MetricRegistries;
 import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.server.RaftServerConfigKeys.LeaderElection;
 import org.apache.ratis.server.RaftServerConfigKeys.Log;
@@ -20,6 +21,11 @@ final class Settings {
     static final int SEGMENT_BYTES = 4 << 20;
     private static final Duration HURRIED_MIN = Duration.ofMillis(20);
     private static final Duration HURRIED_MAX = Duration.ofMillis(200);
+
+    static {
+        // Without a reporter Ratis registers each metric with JMX, which holds up a start and a new leader.
+        MetricRegistries.global().addReporterRegistration(_ -> { }, _ -> { });
+    }
 
     private Settings() {
     }
@@ -65,7 +71,8 @@ final class Settings {
         Log.setWriteBufferSize(properties, SizeInBytes.valueOf(2L * ENTRY_BYTES + Long.BYTES));
         Log.Appender.setSnapshotChunkSizeMax(properties, SizeInBytes.valueOf(ENTRY_BYTES));
         Log.setSegmentSizeMax(properties, SizeInBytes.valueOf(SEGMENT_BYTES));
-        Log.setPreallocatedSize(properties, SizeInBytes.valueOf(ENTRY_BYTES));
+        // Each election syncs so many zeroes, and each scrub reads them.
+        Log.setPreallocatedSize(properties, SizeInBytes.valueOf(ENTRY_BYTES / 8));
         Log.setSegmentCacheNumMax(properties, 2);
     }
 

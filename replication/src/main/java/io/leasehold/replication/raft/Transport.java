@@ -28,22 +28,28 @@ import org.apache.ratis.rpc.RpcType;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServerRpc;
 import org.apache.ratis.server.ServerFactory;
+import org.apache.ratis.server.leader.FollowerInfo;
+import org.apache.ratis.server.leader.LeaderState;
+import org.apache.ratis.server.leader.LogAppender;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.thirdparty.com.google.protobuf.MessageLite;
 import org.jspecify.annotations.Nullable;
 
-/// Sends the messages of Ratis as calls, which are the fabric's SEND and RECV. [Inbox] is the other end. Thread-safe.
+/// Sends the messages of Ratis as calls. [Inbox] is the other end. Thread-safe.
 public final class Transport implements RaftServerRpc {
     static final int VOTE = 1;
     static final int APPEND = 2;
     static final int SNAPSHOT = 3;
     static final int ELECT = 4;
+    static final int VACANCY = 5;
+    static final int HEARTBEATS = 6;
     /// The last piece of a snapshot waits for the sync of all.
     private static final Duration SNAPSHOT_TIMEOUT = Duration.ofSeconds(60);
 
     private final Peers peers;
     private final IntFunction<@Nullable Running> replicas;
     private final Surroundings node;
+    private final Heartbeats heartbeats;
 
     /// What Ratis instantiates by its name.
     public static final class Type implements RpcType {
@@ -63,6 +69,13 @@ public final class Transport implements RaftServerRpc {
                 @Override
                 public RaftServerRpc newRaftServerRpc(RaftServer server) {
                     return transport;
+                }
+
+                @Override
+                public LogAppender newLogAppender(RaftServer.Division server, LeaderState leader, FollowerInfo follower) {
+                    LogAppender appender = ServerFactory.super.newLogAppender(server, leader, follower);
+                    transport.heartbeats.add(appender);
+                    return appender;
                 }
 
                 @Override
@@ -88,6 +101,7 @@ public final class Transport implements RaftServerRpc {
         this.peers = peers;
         this.replicas = replicas;
         this.node = node;
+        heartbeats = new Heartbeats(peers, node);
     }
 
     Parameters asParameters() {

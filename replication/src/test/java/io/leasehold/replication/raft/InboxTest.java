@@ -5,15 +5,20 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.replication.disk.DataDirectory;
 import io.leasehold.replication.disk.GroupFiles;
 import io.leasehold.replication.objects.ObjectHost;
 import io.leasehold.replication.state.Tables;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.internal.replicated.Peers;
+import io.leasehold.structures.internal.replicated.protocol.Answer;
+import io.leasehold.structures.internal.replicated.protocol.Encoder;
 import io.leasehold.structures.internal.replicated.protocol.Layout;
 import io.leasehold.structures.internal.replicated.protocol.Request;
+import io.leasehold.structures.internal.replicated.protocol.Response;
 import io.leasehold.structures.internal.retry.SystemSources;
+import io.leasehold.testkit.Await;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -25,6 +30,8 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
@@ -62,6 +69,10 @@ final class InboxTest {
     private final Leasehold client = Leasehold.embedded();
     private final CountDownLatch disk = new CountDownLatch(1);
     private final CompletableFuture<Throwable> failure = new CompletableFuture<>();
+    private final AtomicInteger claims = new AtomicInteger();
+    private final AtomicInteger probes = new AtomicInteger();
+    private volatile boolean isLeaderThere;
+    private volatile Answer verdict = new Answer.Unsure();
     private DataDirectory data;
     private Groups groups;
 
@@ -76,11 +87,25 @@ final class InboxTest {
     }
 
     private void startGroups(Random random) {
-        groups = new Groups(data, new Peers(Peers.Seeds.of(client.session()), System::nanoTime),
+        groups = new Groups(data, new Peers(Peers.Seeds.of(client.session()), this::playPeer, System::nanoTime),
                 new Surroundings(new Tables(client.session(), SystemSources.PACING, random, _ -> { }), ObjectHost.load(System::nanoTime),
                         System::nanoTime, InstantSource.system(), random, _ -> 0, new Timeouts(Duration.ofSeconds(30)), () -> 700,
                         () -> Condition.WELL, new Activity(System::nanoTime), failure::complete));
         groups.start();
+    }
+
+    /// Nobody votes.
+    private byte[] playPeer(int node, byte[] request, Duration timeout) {
+        Request.Body body = Request.decode(request).body();
+        if (body instanceof Request.Raft raft && raft.method() == Transport.VACANCY) {
+            claims.incrementAndGet();
+            return new Response(0, verdict).encode();
+        }
+        if (body instanceof Request.Describe && isLeaderThere) {
+            probes.incrementAndGet();
+            return new Response(0, new Answer.Status(0, 0, Layout.UNFOUNDED, List.of())).encode();
+        }
+        throw NodeUnavailableException.of("node " + node + " does not respond within " + timeout, null);
     }
 
     @AfterEach
@@ -100,8 +125,12 @@ final class InboxTest {
     }
 
     private CompletableFuture<byte[]> send(int method, MessageLite message) {
+        return send(method, message.toByteArray());
+    }
+
+    private CompletableFuture<byte[]> send(int method, byte[] message) {
         try {
-            return groups.receive(GROUP, new Request.Raft(method, message.toByteArray()));
+            return groups.receive(GROUP, new Request.Raft(method, message));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -176,6 +205,69 @@ final class InboxTest {
         groups.close();
         Files.writeString(file("current/raft-meta"), before);
         assertThatThrownBy(this::checkAtNextStart).hasMessageContainingAll("raft-meta is stale", "term 7 and voted for n2");
+    }
+
+    private long term() {
+        return groups.progress().getFirst().term();
+    }
+
+    /// The appends keep the election timeout from passing.
+    private void suspectLeaderUntil(String what, BooleanSupplier condition) {
+        disk.countDown();
+        Await.until(LONG, what, () -> {
+            append(1, "entry").join();
+            groups.suspect(1);
+            return condition.getAsBoolean();
+        });
+    }
+
+    /// A replica asks again only when it has acted on the last response.
+    @Test
+    void aFollowerSucceedsALeaderThatHasHungUp_onlyIfThatIsGoneAndAMajorityAgrees() {
+        isLeaderThere = true;
+        suspectLeaderUntil("it has found the leader", () -> probes.get() > 1);
+        assertThat(claims).hasValue(0);
+
+        isLeaderThere = false;
+        for (Answer refusal : List.of(new Answer.Invalid("as 0.2.0 does"), new Answer.Data(new byte[] {0}))) {
+            verdict = refusal;
+            claims.set(0);
+            suspectLeaderUntil("it has asked node 2", () -> claims.get() > 1);
+            assertThat(term()).isOne();
+        }
+
+        verdict = new Answer.Data(new byte[] {1});
+        suspectLeaderUntil("it has called an election", () -> term() > 1);
+    }
+
+    private boolean yieldsToNode2(long lastIndex) {
+        return send(Transport.VACANCY, new Encoder().i32(2).i64(1).i64(lastIndex).toBytes()).join()[0] == 1;
+    }
+
+    @Test
+    void theFirstFollowerLeavesAVacancyOnlyToALongerLog() {
+        suspectLeaderUntil("it yields", () -> yieldsToNode2(1));
+
+        assertThat(yieldsToNode2(0)).isFalse();
+        isLeaderThere = true;
+        assertThat(yieldsToNode2(1)).isFalse();
+    }
+
+    private boolean confirms(int group, long term, long index) {
+        Encoder message = new Encoder().list(List.of(new Heartbeats.Beat(group, term, index)), (out, beat) -> beat.encode(out));
+        return send(Transport.HEARTBEATS, message.toBytes()).join()[Integer.BYTES] == 1;
+    }
+
+    @Test
+    void aFollowerConfirmsASharedHeartbeatOnlyIfItHasNothingToLearn() {
+        disk.countDown();
+        assertThat(confirms(GROUP, 0, -1)).as("it has no leader").isFalse();
+
+        Await.until(LONG, "it confirms", () -> append(1, "entry").thenApply(_ -> confirms(GROUP, 1, -1)).join());
+
+        assertThat(List.of(confirms(GROUP, 0, -1), confirms(GROUP, 2, -1), confirms(GROUP, 1, 0), confirms(2, 1, -1))).containsOnly(false);
+        groups.mute(GROUP, true);
+        assertThat(confirms(GROUP, 1, -1)).isFalse();
     }
 
     private void sendPiece(String attempt, boolean isLast) {

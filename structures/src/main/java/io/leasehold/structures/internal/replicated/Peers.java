@@ -23,10 +23,12 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// What a client or a node knows of a durable cluster, and its calls to single nodes. Thread-safe.
 public final class Peers {
@@ -35,6 +37,7 @@ public final class Peers {
 
     private final Seeds seeds;
     private final Links links;
+    private final Shortcut shortcut;
     private final AtomicReference<Layout> layout = new AtomicReference<>(Layout.UNFOUNDED);
     private final Set<Integer> refreshing = ConcurrentHashMap.newKeySet();
     private volatile long cluster;
@@ -42,17 +45,35 @@ public final class Peers {
     /// The nodes that are known without the catalogue. Their addresses come first, because a client may reach a node by another address
     /// than its peers do.
     ///
-    /// @param session opens further sessions at the addresses in the catalogue
-    public record Seeds(Session session, Supplier<List<Integer>> nodes, IntFunction<Session> connect) {
+    /// @param companion gives a session at an address in the catalogue
+    public record Seeds(Function<String, Session> companion, Supplier<List<Integer>> nodes, IntFunction<Session> connect) {
         /// The members, as a program's session follows them.
         public static Seeds of(Session session) {
             Session all = session.cluster();
-            return new Seeds(session, all::nodes, node -> all.successor(Duration.ZERO).on(node));
+            return new Seeds(session::companion, all::nodes, node -> all.successor(Duration.ZERO).on(node));
+        }
+    }
+
+    /// A way to call nodes without a session, which members have.
+    public interface Shortcut {
+
+        /// Fails as [Peers#call] does.
+        ///
+        /// @return `null` if it has not sent the request, because the node can be called only by a session
+        byte @Nullable [] call(int node, byte[] request, Duration timeout);
+
+        /// As [Links#reject].
+        default void reject(int node) {
         }
     }
 
     public Peers(Seeds seeds, LongSupplier clock) {
+        this(seeds, (_, _, _) -> null, clock);
+    }
+
+    public Peers(Seeds seeds, Shortcut shortcut, LongSupplier clock) {
         this.seeds = seeds;
+        this.shortcut = shortcut;
         links = new Links(this::routes, clock);
     }
 
@@ -61,7 +82,7 @@ public final class Peers {
         if (seeds.nodes.get().contains(node)) {
             routes.add(() -> seeds.connect.apply(node));
         }
-        layout().member(node).ifPresent(member -> routes.add(() -> seeds.session.companion(member.address())));
+        layout().member(node).ifPresent(member -> routes.add(() -> seeds.companion.apply(member.address())));
         return routes;
     }
 
@@ -133,19 +154,27 @@ public final class Peers {
     /// @throws OutcomeUnknownException if the request was sent, and its response was lost
     /// @throws NodeUnavailableException if it was not sent, or the node belongs to another cluster
     public Response call(int node, byte[] request, Duration timeout) {
-        Links.Link link = link(node);
-        Response response;
-        try {
-            response = Response.decode(link.caller().callAndWait(Request.PROVIDER, request, true, timeout));
-        } catch (IllegalStateException | LeaseExpiredException | NoSuchNameException | CapacityException e) {
-            // These speak of the link, and not of the structure.
-            throw NodeUnavailableException.of("node " + node + ": " + e.getMessage(), e);
-        }
+        return call(node, request, CONNECT_WAIT, timeout);
+    }
+
+    private Response call(int node, byte[] request, Duration connectWait, Duration timeout) {
+        byte[] bytes = shortcut.call(node, request, timeout);
+        Response response = Response.decode(bytes != null ? bytes : callBySession(node, links.to(node, connectWait), request, timeout));
         if (response.answer() instanceof Answer.OtherCluster) {
+            shortcut.reject(node);
             links.reject(node);
             throw NodeUnavailableException.of("node " + node + " belongs to another cluster", null);
         }
         return response;
+    }
+
+    private static byte[] callBySession(int node, Links.Link link, byte[] request, Duration timeout) {
+        try {
+            return link.caller().callAndWait(Request.PROVIDER, request, true, timeout);
+        } catch (IllegalStateException | LeaseExpiredException | NoSuchNameException | CapacityException e) {
+            // These speak of the link, and not of the structure.
+            throw NodeUnavailableException.of("node " + node + ": " + e.getMessage(), e);
+        }
     }
 
     /// Asks a node of any cluster what it knows, and learns from that.
@@ -160,8 +189,7 @@ public final class Peers {
 
     private Optional<Answer> ask(int node, Request request, Duration timeout) {
         try {
-            links.to(node, timeout);
-            return Optional.of(call(node, request.encode(), timeout).answer());
+            return Optional.of(call(node, request.encode(), timeout, timeout).answer());
         } catch (LeaseException _) {
             return Optional.empty();
         }

@@ -1,0 +1,129 @@
+package io.leasehold.replication.stream;
+
+import io.leasehold.rdma.internal.stream.ByteStream;
+import java.io.IOException;
+import java.net.ProtocolException;
+import java.net.SocketTimeoutException;
+import java.nio.ByteBuffer;
+import java.nio.channels.CancelledKeyException;
+import java.nio.channels.ClosedSelectorException;
+import java.nio.channels.Selector;
+import java.util.Arrays;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/// One end of a stream whose ends take turns to send a message: `length:u32 byte*`, big-endian. One thread receives, and any may send and
+/// close. It never polls, since a response usually waits for a disk.
+final class MessageStream implements AutoCloseable {
+
+    /// Twice the longest append.
+    static final int MESSAGE_BYTES_MAX = 4 << 20;
+
+    private static final System.Logger LOG = System.getLogger(MessageStream.class.getName());
+    private static final int USUAL_BYTES = 32 << 10;
+    /// The buffer grows by this factor with what arrives, so that a length alone takes no memory.
+    private static final int GROWTH = 8;
+
+    private final ByteStream stream;
+    private final LongSupplier clock;
+    private final Selector selector;
+    private final ByteBuffer usual = ByteBuffer.allocate(USUAL_BYTES);
+    // Guarded by this.
+    private ByteBuffer in = usual;
+    private @Nullable ByteBuffer unsent;
+
+    /// Takes over a stream over TCP, and closes it if this fails.
+    MessageStream(ByteStream stream, LongSupplier clock) throws IOException {
+        this.stream = stream;
+        this.clock = clock;
+        try {
+            selector = Selector.open();
+        } catch (IOException e) {
+            stream.close();
+            throw e;
+        }
+    }
+
+    /// Writes what the stream takes at once, and leaves the rest to [#receive].
+    synchronized void send(byte[] message) throws IOException {
+        if (unsent != null) {
+            throw new ProtocolException("a message before it had read the last one");
+        }
+        unsent = ByteBuffer.allocate(Integer.BYTES + message.length).putInt(message.length).put(message).flip();
+        if (!flush()) {
+            selector.wakeup();
+        }
+    }
+
+    private synchronized boolean flush() throws IOException {
+        if (unsent != null) {
+            stream.write(unsent);
+            unsent = unsent.hasRemaining() ? unsent : null;
+        }
+        return unsent == null;
+    }
+
+    /// Waits for the next message, and keeps the interrupt status. After a failure the stream is of no use.
+    byte[] receive(long deadlineNanos) throws IOException {
+        boolean wasInterrupted = false;
+        try {
+            while (true) {
+                long leftNanos = deadlineNanos - clock.getAsLong();
+                int operations = stream.prepareWait(true, !flush());
+                if (operations != 0 && leftNanos > 0) {
+                    wasInterrupted |= Thread.interrupted();
+                    stream.channel().register(selector, operations);
+                    selector.select(_ -> { }, Math.ceilDiv(leftNanos, 1_000_000));
+                }
+                byte[] message = read();
+                if (message != null) {
+                    return message;
+                }
+                if (leftNanos <= 0) {
+                    throw new SocketTimeoutException("its timeout passed");
+                }
+            }
+        } catch (ClosedSelectorException | CancelledKeyException e) {
+            throw new IOException("the stream was closed", e);
+        } finally {
+            if (wasInterrupted) {
+                Thread.currentThread().interrupt();
+            }
+        }
+    }
+
+    private synchronized byte @Nullable [] read() throws IOException {
+        if (stream.read(in) == 0 || in.position() < Integer.BYTES) {
+            return null;
+        }
+        int length = in.getInt(0);
+        if (length < 0 || length > MESSAGE_BYTES_MAX || in.position() > Integer.BYTES + length) {
+            throw new ProtocolException(in.position() + " bytes for a message of " + Integer.toUnsignedString(length));
+        }
+        if (in.position() < Integer.BYTES + length) {
+            in = in.hasRemaining() ? in : ByteBuffer.allocate(Math.min(GROWTH * in.capacity(), Integer.BYTES + length)).put(in.flip());
+            return null;
+        }
+        byte[] message = Arrays.copyOfRange(in.array(), Integer.BYTES, in.position());
+        in = usual.clear();
+        return message;
+    }
+
+    /// Whether the peer has neither closed its end nor sent anything. No message may be due.
+    synchronized boolean isQuiet() {
+        try {
+            return stream.read(in) == 0;
+        } catch (IOException _) {
+            return false;
+        }
+    }
+
+    @Override
+    public synchronized void close() {
+        try (stream) {
+            selector.close();
+        } catch (IOException e) {
+            LOG.log(System.Logger.Level.DEBUG, "closing a stream failed: {0}", e.getMessage());
+        }
+    }
+}
