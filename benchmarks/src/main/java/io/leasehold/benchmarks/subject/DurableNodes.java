@@ -121,7 +121,7 @@ public final class DurableNodes implements Quorum {
     @Override
     public String settings() {
         return MEMBERS + " durable nodes of " + mebibytes + " MiB, provider soft, " + (arguments.isEmpty() ? "default options" : arguments)
-                + " (shared memory between the nodes)";
+                + " (TCP between the nodes)";
     }
 
     @Override

@@ -142,7 +142,7 @@ public final class Instance<S, O, R> {
                 Answer[] answers = new Answer[requests.size()];
                 List<Step<O>> steps = admit(requests, roomBytes, answers);
                 isBlocked.set(true);
-                schedule.beginEntry(Lists.transform(steps, Step::operation));
+                schedule.beginEntry(new ArrayList<>(Lists.transform(steps, Step::operation)));
                 isBlocked.set(false);
                 if (state instanceof TimedState timed) {
                     timed.advance(timeMicros);

@@ -30,8 +30,15 @@ final class Schedule<O> {
 
         /// An entry without changes lets time pass, which may change anything.
         private boolean fits() {
-            O own = query;
-            return changes == null || (own != null && !changes.isEmpty() && changes.stream().allMatch(one -> mayRunBeside.test(own, one)));
+            if (changes == null || query == null) {
+                return changes == null;
+            }
+            for (O change : changes) {
+                if (!mayRunBeside.test(query, change)) {
+                    return false;
+                }
+            }
+            return !changes.isEmpty();
         }
 
         @Override

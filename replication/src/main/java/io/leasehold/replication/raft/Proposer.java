@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -61,6 +62,8 @@ public final class Proposer {
     private final Cache<List<?>, Answer> lastLong = CacheBuilder.newBuilder().maximumSize(LONG_ANSWERS).softValues().build();
     private final Thread thread;
     private long calls;
+    /// The next authority, which queries do not wait for. Two threads may each ask for one.
+    private volatile Future<?> renewal = CompletableFuture.completedFuture(null);
     private volatile boolean isClosed;
 
     private static final class Pending {
@@ -171,7 +174,11 @@ public final class Proposer {
     private CompletableFuture<Response> read(int slot, Spec spec, boolean trustsClocks, Function<Held, CompletableFuture<Answer>> reading) {
         Gate.Authority known = gate.authority();
         Held present = replica.find(slot);
-        if (trustsClocks && present != null && known != null && known.isMostlyLeft(node.clock().getAsLong())) {
+        long nowNanos = node.clock().getAsLong();
+        if (trustsClocks && present != null && known != null && known.untilNanos() - nowNanos > 0) {
+            if (!known.isMostlyLeft(nowNanos) && renewal.isDone()) {
+                renewal = authorise(slot, spec);
+            }
             return respondWith(reading.apply(present));
         }
         CompletableFuture<Response> proof = trustsClocks ? authorise(slot, spec)

@@ -6,7 +6,6 @@ import io.leasehold.structures.internal.replicated.protocol.Edit;
 import io.leasehold.structures.internal.replicated.protocol.Encoder;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
 import java.util.Arrays;
-import java.util.Collections;
 import java.util.List;
 
 /// What a client asks of a sorted map. Each does a bounded amount of work, so that none holds up the others for long. The bounds decide
@@ -24,10 +23,14 @@ public sealed interface SortedOperation {
         public static Write of(List<Edit> edits) {
             Preconditions.checkArgument(!edits.isEmpty() && edits.size() <= Operation.BATCH_MAX, "a write has 1 to %s edits",
                     Operation.BATCH_MAX);
-            edits.forEach(edit -> Edit.checkLength("value", edit.value().length, VALUE_BYTES_MAX));
-            List<byte[]> keys = edits.stream().map(Edit::key).toList();
-            return new Write(edits, new KeyRange(Collections.min(keys, Arrays::compareUnsigned),
-                    KeyRange.successor(Collections.max(keys, Arrays::compareUnsigned))));
+            byte[] least = edits.getFirst().key();
+            byte[] greatest = least;
+            for (Edit edit : edits) {
+                Edit.checkLength("value", edit.value().length, VALUE_BYTES_MAX);
+                least = Arrays.compareUnsigned(edit.key(), least) < 0 ? edit.key() : least;
+                greatest = Arrays.compareUnsigned(edit.key(), greatest) > 0 ? edit.key() : greatest;
+            }
+            return new Write(edits, new KeyRange(least, KeyRange.successor(greatest)));
         }
     }
 
