@@ -7,6 +7,7 @@ import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
 import java.nio.channels.CancelledKeyException;
 import java.nio.channels.ClosedSelectorException;
+import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
 import java.util.Arrays;
 import java.util.function.LongSupplier;
@@ -28,6 +29,7 @@ final class MessageStream implements AutoCloseable {
     private final LongSupplier clock;
     private final Selector selector;
     private final ByteBuffer usual = ByteBuffer.allocate(USUAL_BYTES);
+    private @Nullable SelectionKey key;
     // Guarded by this.
     private ByteBuffer in = usual;
     private @Nullable ByteBuffer unsent;
@@ -72,7 +74,7 @@ final class MessageStream implements AutoCloseable {
                 int operations = stream.prepareWait(true, !flush());
                 if (operations != 0 && leftNanos > 0) {
                     wasInterrupted |= Thread.interrupted();
-                    stream.channel().register(selector, operations);
+                    key = key == null ? stream.channel().register(selector, operations) : key.interestOps(operations);
                     selector.select(_ -> { }, Math.ceilDiv(leftNanos, 1_000_000));
                 }
                 byte[] message = read();
