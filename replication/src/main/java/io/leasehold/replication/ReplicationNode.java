@@ -48,9 +48,11 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.Queue;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
@@ -86,8 +88,11 @@ public final class ReplicationNode implements DurableNode {
     private final MemoryNode node;
     /// What has been opened, the last first.
     private final Deque<Runnable> closers = new ConcurrentLinkedDeque<>();
+    /// One may be opened at any time, and the last hand-over still needs it.
+    private final Queue<Session> sessions = new ConcurrentLinkedQueue<>();
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
     private final CountDownLatch stopping = new CountDownLatch(1);
+    private volatile boolean areSessionsClosed;
     private volatile @Nullable Tables tables;
     private volatile @Nullable Peers peers;
     private volatile @Nullable Groups groups;
@@ -128,6 +133,10 @@ public final class ReplicationNode implements DurableNode {
         node = MemoryNode.startDurable(options.withPolicy(guard), settings, provider);
         closers.push(data::close);
         closers.push(node::close);
+        closers.push(() -> {
+            areSessionsClosed = true;
+            sessions.forEach(Session::close);
+        });
     }
 
     /// As [DurableNode#start].
@@ -228,8 +237,8 @@ public final class ReplicationNode implements DurableNode {
         SessionOptions usual = SessionOptions.defaults();
         Session session = Session.connect(node.address(), usual.withDevice(options.device().withAddress(options.device().host(), 0))
                 .withPrincipal(principal).withSpareQueuePairs(1), tls);
-        closers.push(session::close);
-        if (ended.isDone()) {
+        sessions.add(session);
+        if (areSessionsClosed) {
             session.close();
         }
         return session;
