@@ -2,18 +2,20 @@ package io.leasehold.checks;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.base.Splitter;
+import com.google.common.collect.Lists;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -23,6 +25,8 @@ import org.junit.jupiter.api.io.TempDir;
 final class LintTest {
     private static final String MAIN_CHECKS = "-XepOpt:NullAway:AnnotatedPackages=io.leasehold -XepOpt:NullAway:JSpecifyMode=true";
     private static final String TEST_CHECKS = "-Xep:NullAway:OFF";
+    /// This module is built last, so a second core has nothing else to do.
+    private static final int THREADS = 2;
 
     @TempDir
     Path scratch;
@@ -32,17 +36,21 @@ final class LintTest {
         List<String> present = Project.files(Project.ROOT, ".java").stream().map(file -> Project.ROOT.relativize(file).toString()).toList();
         List<SourceFile> files = Exemptions.newFiles(Exemptions.listed(), present);
         assertThat(files).as("new files").anyMatch(file -> file.path().endsWith("LintTest.java"));
-        List<Callable<List<String>>> compilations = new ArrayList<>();
+        Set<String> entries = new LinkedHashSet<>();
         for (Path module : files.stream().map(SourceFile::module).distinct().toList()) {
-            Map<Boolean, List<Path>> byMain = files.stream().filter(file -> file.module().equals(module)).collect(Collectors.partitioningBy(
-                    SourceFile::isMain, Collectors.mapping(file -> Project.ROOT.resolve(file.path()), Collectors.toList())));
-            String classPath = testClassPath(module);
-            compilations.add(() -> lint(byMain.get(true), classPath, MAIN_CHECKS));
-            compilations.add(() -> lint(byMain.get(false), classPath, TEST_CHECKS));
+            entries.addAll(Splitter.on(File.pathSeparator).splitToList(testClassPath(module)));
+        }
+        String classPath = String.join(File.pathSeparator, entries);
+        List<Callable<List<String>>> compilations = new ArrayList<>();
+        for (boolean isMain : List.of(true, false)) {
+            List<Path> sources = files.stream().filter(file -> file.isMain() == isMain).map(file -> Project.ROOT.resolve(file.path()))
+                    .toList();
+            // Each compilation reads the JDK and the libraries anew, so there is only one for each thread.
+            Lists.partition(sources, Math.ceilDiv(sources.size(), THREADS))
+                    .forEach(part -> compilations.add(() -> lint(part, classPath, isMain ? MAIN_CHECKS : TEST_CHECKS)));
         }
         List<String> findings = new ArrayList<>();
-        // This module is built last, so a second core has nothing else to do.
-        try (ExecutorService threads = Executors.newFixedThreadPool(2)) {
+        try (ExecutorService threads = Executors.newFixedThreadPool(THREADS)) {
             for (Future<List<String>> done : threads.invokeAll(compilations)) {
                 findings.addAll(done.get());
             }
