@@ -109,6 +109,18 @@ final class CrossVersionTest {
 
     @Test
     @Tag("long")
+    void aReleasedLeaderOfTheCatalogueIsNotAskedForAMapWithEvents(@TempDir Path directory) throws Exception {
+        try (Nodes nodes = Nodes.startDurable(List.of(V0_2_0), directory);
+                Leasehold client = Leasehold.connect(nodes.addresses().getFirst().toString())) {
+            var events = client.map("events", Codec.INT, Codec.INT).timeout(DurableData.TIMEOUT).events().replicas(1);
+
+            assertThatIllegalArgumentException().isThrownBy(events::open).withMessageContaining("0.2.0");
+            assertThat(client.list()).isEmpty();
+        }
+    }
+
+    @Test
+    @Tag("long")
     void groupsMoveOnlyOnceAllMembersAreUpgraded(@TempDir Path directory) throws Exception {
         try (Nodes nodes = Nodes.startDurable(List.of(CURRENT, CURRENT, V0_2_0), directory);
                 DurableClient current = new DurableClient(Link.TCP, nodes.addresses());

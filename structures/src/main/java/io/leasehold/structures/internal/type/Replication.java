@@ -5,6 +5,7 @@ import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.Session;
 import io.leasehold.structures.ObjectType;
+import io.leasehold.structures.internal.replicated.Checkups;
 import io.leasehold.structures.internal.replicated.ClusterClient;
 import io.leasehold.structures.internal.replicated.Peers;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
@@ -71,7 +72,14 @@ public record Replication(Session session, ClusterClient client) {
     private Answer.Listing create(Operation.Create create, boolean isPinned, Deadline deadline) {
         try {
             return client.onCatalogue(new Operation.CreateSpread(create, isPinned), deadline);
-        } catch (IllegalArgumentException _) {
+        } catch (IllegalArgumentException e) {
+            if (create.spec().hasEvents()) {
+                // A leader of 0.2.0 would log the plain request, and its replicas would then write other snapshots than the rest.
+                List<Integer> earlier = Checkups.mayBeEarlier(client.peers(), client.peers().layout(), deadline.remaining());
+                Preconditions.checkArgument(earlier.isEmpty(), "'%s' was not created with events: the nodes %s run 0.2.0, or do not"
+                        + " respond", create.spec().name(), earlier);
+                throw e;
+            }
             // A member may be of 0.2.0. If the request itself is wrong, this fails in the same way.
             return client.onCatalogue(create, deadline);
         }
