@@ -47,7 +47,6 @@ final class PeerTest {
     }
 
     @Test
-    @Tag("long")
     void leaseholdDoesWhatItIsAskedTo() throws Exception {
         try (Resources resources = new Resources()) {
             NodeServer node = resources.add(NodeServer.start(resources.add(Host.create()), MEGABYTES));
