@@ -24,9 +24,9 @@
     <module>tools</module>
     <module>examples</module>
     <module>verification/trials</module>
+    <module>verification/checks</module>
     <module>verification/attack</module>
     <module>benchmarks</module>
-    <module>verification/checks</module>
   </modules>
 
   <properties>
@@ -214,7 +214,7 @@
     <plugins>
       <plugin><artifactId>maven-enforcer-plugin</artifactId></plugin>
       <plugin>
-        <!-- LintTest compiles the new files of each module with this class path. -->
+        <!-- bin/lib/lint.sh finds the libraries of each module there. -->
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
           <execution>

@@ -5,11 +5,10 @@
 summary_steps=()
 summary_stamp=$root/target/test-run-started
 
-# begin_summary: the summary is printed at any exit, and counts only the reports that are written from now on.
+# begin_summary: the summary counts only the reports that are written from now on.
 begin_summary() {
   mkdir -p "${summary_stamp%/*}"
   touch "$summary_stamp"
-  trap print_summary EXIT
 }
 
 # step TITLE COMMAND...: runs the command, notes how it ended, and returns its exit code.

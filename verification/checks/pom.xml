@@ -18,7 +18,7 @@
     <errorprone.version>2.50.0</errorprone.version>
     <japicmp.version>0.23.1</japicmp.version>
     <nullaway.version>0.14.3</nullaway.version>
-    <!-- Static analysis and the tests across versions are independent. -->
+    <!-- The tests across versions often wait. -->
     <forkCount>2</forkCount>
   </properties>
 
@@ -48,14 +48,9 @@
       <artifactId>leasehold-jcache</artifactId>
       <scope>test</scope>
     </dependency>
-    <!-- LintTest needs every module compiled; these three only order the build. -->
+    <!-- ReleasedApiTest needs these two compiled; they only order the build. -->
     <dependency>
-      <groupId>io.leasehold</groupId><artifactId>leasehold-attack</artifactId><version>${project.version}</version>
-      <scope>test</scope><type>pom</type>
-      <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
-    </dependency>
-    <dependency>
-      <groupId>io.leasehold</groupId><artifactId>leasehold-benchmarks</artifactId><version>${project.version}</version>
+      <groupId>io.leasehold</groupId><artifactId>leasehold-examples</artifactId><version>${project.version}</version>
       <scope>test</scope><type>pom</type>
       <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
     </dependency>
@@ -106,20 +101,11 @@
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <!-- Error Prone uses the internals of javac. The run is too short to gain from the optimising JIT compiler. -->
+          <!-- The run is too short to gain from the optimising JIT compiler. -->
           <argLine>
             @{argLine} -Xmx2g --enable-native-access=ALL-UNNAMED -XX:TieredStopAtLevel=1 ${test.jvm.flags}
             -Xms1g -XX:ReservedCodeCacheSize=240m
-            --add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED
-            --add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED
-            --add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED
-            --add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED
-            --add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED
-            --add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED
-            --add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED
-            --add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED
-            --add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED
-            --add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED
+            @javac-internals.args
           </argLine>
         </configuration>
       </plugin>
