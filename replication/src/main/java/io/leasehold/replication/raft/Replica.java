@@ -273,7 +273,7 @@ public final class Replica extends BaseStateMachine {
         if (snapshots().isDue() && lock.tryLock()) {
             try {
                 Machine now = machine;
-                if (now != null && !isStopped && !isExporting()) {
+                if (now != null && !isStopped && !isExporting() && (!now.isAmidCommand() || snapshots().isOverdue())) {
                     snapshots().start(now.capture(), getLastAppliedTermIndex(), purge);
                 }
             } finally {

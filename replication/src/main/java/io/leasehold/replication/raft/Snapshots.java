@@ -41,6 +41,8 @@ import org.jspecify.annotations.Nullable;
 final class Snapshots implements StateMachineStorage {
     private static final System.Logger LOG = System.getLogger(Snapshots.class.getName());
     private static final long LOG_BYTES_MIN = 2L * Settings.SEGMENT_BYTES;
+    /// As much as the longest value.
+    private static final long OVERDUE_BYTES = 64 << 20;
     /// Replaying an entry takes about as long as loading so many bytes more.
     private static final int ENTRY_BYTES = 256;
     /// Less than the leader waits for a response.
@@ -211,9 +213,17 @@ final class Snapshots implements StateMachineStorage {
     }
 
     boolean isDue() {
+        return !isWriting() && (isWanted || excessBytes() >= 0);
+    }
+
+    /// Whether it cannot wait for the end of a long command, whose pieces it would have to write too.
+    boolean isOverdue() {
+        return isWanted || excessBytes() >= OVERDUE_BYTES;
+    }
+
+    private long excessBytes() {
         SingleFileSnapshotInfo known = latest;
-        return !isWriting()
-                && (isWanted || logBytes.get() >= Math.max(LOG_BYTES_MIN, known == null ? 0 : known.getFile().getFileSize()));
+        return logBytes.get() - Math.max(LOG_BYTES_MIN, known == null ? 0 : known.getFile().getFileSize());
     }
 
     /// Writes a snapshot in the background.

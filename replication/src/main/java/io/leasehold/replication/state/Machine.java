@@ -118,6 +118,11 @@ public final class Machine {
         return answer;
     }
 
+    /// Whether it has only some pieces of a long command.
+    public boolean isAmidCommand() {
+        return !pieces.isEmpty();
+    }
+
     /// The state after the last entry. The caller must release it.
     public Image capture() {
         Encoder header = new Encoder().i64(timeMicros).list(pieces, Encoder::bytes);
@@ -125,7 +130,7 @@ public final class Machine {
         if (authorityMillis != 0 && authorityMillis != Entry.Authorise.USUAL_MILLIS) {
             header.i32(authorityMillis);
         }
-        return Image.concat(List.of(Image.of(List.of(header.toBytes())), kept.capture(), contents.capture()));
+        return Image.concat(List.of(records -> records.accept(header.toBytes()), kept.capture(), contents.capture()));
     }
 
     /// Captures the structures in some slots for a dump, while no other image of the group exists. The caller must release it.

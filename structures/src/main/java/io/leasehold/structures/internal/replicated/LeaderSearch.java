@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 
 /// One request on its way to a group's leader, through fail-overs. Not thread-safe.
 final class LeaderSearch {
-    /// An attempt has so much longer for each byte: 10 MB a second.
-    private static final long NANOS_PER_BYTE = 100;
+    /// An attempt has so much longer for each byte: 4 MB a second. Sending a long request again only slows a leader that is busy with it.
+    private static final long NANOS_PER_BYTE = 250;
     private static final long PAUSE_MIN_NANOS = 2_000_000;
     private static final long PAUSE_MAX_NANOS = 40_000_000;
     private static final int ROUNDS_PER_LAYOUT = 8;

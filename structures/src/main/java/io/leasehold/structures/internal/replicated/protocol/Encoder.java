@@ -1,19 +1,27 @@
 package io.leasehold.structures.internal.replicated.protocol;
 
+import com.google.common.primitives.Bytes;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.List;
 import java.util.UUID;
 import java.util.function.BiConsumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// Builds a message: big-endian numbers, and bytes, text and lists that follow their length. Not thread-safe.
 public final class Encoder {
+    private static final int LONG_BYTES = 64 << 10;
+
     private ByteBuffer buffer = ByteBuffer.allocate(128);
+    /// What precedes the buffer, if the message has long values. Those are thus copied only once.
+    private @Nullable List<byte[]> parts;
 
     private ByteBuffer room(int bytes) {
         if (buffer.remaining() < bytes) {
-            // A long value is mostly the last part of its message, so doubling after it would waste as much again.
             buffer = ByteBuffer.allocate(Math.max(2 * buffer.capacity(), buffer.position() + bytes + 128)).put(buffer.flip());
         }
         return buffer;
@@ -38,8 +46,16 @@ public final class Encoder {
         return this;
     }
 
+    /// The value must not change before [#toBytes].
     public Encoder bytes(byte[] value) {
-        room(Integer.BYTES + value.length).putInt(value.length).put(value);
+        if (value.length < LONG_BYTES) {
+            room(Integer.BYTES + value.length).putInt(value.length).put(value);
+        } else {
+            parts = parts == null ? new ArrayList<>() : parts;
+            parts.add(i32(value.length).buffered());
+            parts.add(value);
+            buffer.clear();
+        }
         return this;
     }
 
@@ -58,6 +74,10 @@ public final class Encoder {
     }
 
     public byte[] toBytes() {
+        return parts == null ? buffered() : Bytes.concat(Stream.concat(parts.stream(), Stream.of(buffered())).toArray(byte[][]::new));
+    }
+
+    private byte[] buffered() {
         return Arrays.copyOf(buffer.array(), buffer.position());
     }
 }
