@@ -43,6 +43,7 @@ final class Health {
     private volatile Answer.Health report = Answer.Health.WELL;
     // Only the disk's probe uses these.
     private final long[] lastSyncsNanos = new long[SLOW_SYNCS];
+    private int slot;
     private boolean hasAdvised;
     // Only the judge uses these.
     private final Stall disk = new Stall();
@@ -91,13 +92,21 @@ final class Health {
         return diskProbes.get() % 2 == 1 || controlProbes.get() % 2 == 1;
     }
 
-    /// Runs and times one sync.
+    /// Runs a step that may hang with the disk, if only for a lock that another thread holds.
+    void watchDisk(Runnable step) {
+        diskProbes.incrementAndGet();
+        step.run();
+        diskProbes.incrementAndGet();
+    }
+
+    /// Runs and times one sync, within [#watchDisk].
     void probeDisk(Runnable sync) {
         long startNanos = clock.getAsLong();
-        int slot = (int) (diskProbes.incrementAndGet() / 2 % SLOW_SYNCS);
         sync.run();
         syncNanos = clock.getAsLong() - startNanos;
-        diskProbes.incrementAndGet();
+        // That is progress, and the step goes on.
+        diskProbes.addAndGet(2);
+        slot = (slot + 1) % SLOW_SYNCS;
         lastSyncsNanos[slot] = syncNanos;
         usualSyncNanos = Longs.min(lastSyncsNanos);
         if (!hasAdvised && usualSyncNanos * SYNCS_PER_ELECTION > timeouts.election().toNanos()) {

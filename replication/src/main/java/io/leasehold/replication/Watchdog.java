@@ -86,7 +86,7 @@ final class Watchdog implements AutoCloseable {
 
     private void syncWatermarks() {
         boolean isProbe = activity.rest(ROUND.multipliedBy(ROUNDS_PER_PROBE - 1)) || syncRounds++ % ROUNDS_PER_PROBE == 0;
-        groups.get().ifPresent(all -> all.syncWatermarks(isProbe, health::probeDisk));
+        groups.get().ifPresent(all -> all.syncWatermarks(isProbe, health::watchDisk, health::probeDisk));
     }
 
     private void scrub() throws IOException {

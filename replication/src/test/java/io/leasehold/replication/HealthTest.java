@@ -1,6 +1,7 @@
 package io.leasehold.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasehold.replication.raft.Condition;
@@ -67,6 +68,12 @@ final class HealthTest {
             pass(1, _ -> vitals(0, 0, 0, 0));
         }
         assertThat(health.report().troubles()).singleElement().asString().contains("600 ms", "--election-timeout 3s");
+    }
+
+    @Test
+    void aProbeThatHangsBeforeItsSyncIsTold() {
+        health.watchDisk(() -> assertThatCode(() -> pass(35, _ -> vitals(0, 0, 0, 0))).doesNotThrowAnyException());
+        assertThat(health.condition().isDiskHung()).isTrue();
     }
 
     @Test

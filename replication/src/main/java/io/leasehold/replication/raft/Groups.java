@@ -226,9 +226,10 @@ public final class Groups implements AutoCloseable {
     /// Syncs the watermarks that have changed.
     ///
     /// @param isProbe whether to sync one in any case
+    /// @param watch runs the step of each group
     /// @param timer runs each sync
-    public void syncWatermarks(boolean isProbe, Consumer<Runnable> timer) {
-        running.values().forEach(one -> one.syncWatermark(isProbe, timer));
+    public void syncWatermarks(boolean isProbe, Consumer<Runnable> watch, Consumer<Runnable> timer) {
+        running.values().forEach(one -> watch.accept(() -> one.syncWatermark(isProbe, timer)));
     }
 
     /// Checks the files of all groups, and begins to mend what is damaged.
