@@ -216,6 +216,14 @@ public final class MemoryNode implements AutoCloseable {
         return await(control.report(), "report");
     }
 
+    /// Returns when the control thread has responded, which costs that less than a report.
+    ///
+    /// @throws IllegalStateException if the node is closed, or its control thread does not respond
+    @InternalApi
+    public void ping() {
+        await(control.ping(), "respond");
+    }
+
     /// Does at once what the node does by itself within a few seconds. It takes up changed files of certificates and tokens, ends the
     /// sessions of withdrawn tokens and authorities, and asks its policy again about quotas and waiting requests.
     ///

@@ -8,7 +8,6 @@ import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.DurableNode;
 import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NodeOptions;
-import io.leasehold.lease.NodeReport;
 import io.leasehold.lease.NodeSettings;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
@@ -66,7 +65,7 @@ import org.jspecify.annotations.Nullable;
 public final class ReplicationNode implements DurableNode {
     private static final System.Logger LOG = System.getLogger(ReplicationNode.class.getName());
     private static final Duration ROUND = Duration.ofMillis(100);
-    private static final Duration IDLE_ROUND = Duration.ofSeconds(5);
+    private static final Duration IDLE_ROUND = Duration.ofSeconds(20);
     private static final Duration STARTING_ROUND = Duration.ofMillis(10);
     private static final int ROUNDS_PER_POLL = 5;
     private static final Duration KEEPER_TIMEOUT = Duration.ofSeconds(3);
@@ -282,7 +281,7 @@ public final class ReplicationNode implements DurableNode {
 
     private boolean isControlThreadResponding() {
         try {
-            NodeReport _ = node.report();
+            node.ping();
             return true;
         } catch (IllegalStateException _) {
             return false;

@@ -19,7 +19,7 @@ public final class Activity {
         lastNanos = clock.getAsLong();
     }
 
-    private boolean isIdle() {
+    public boolean isIdle() {
         return clock.getAsLong() - lastNanos > AFTERMATH_NANOS;
     }
 

@@ -61,7 +61,7 @@ public final class Groups implements AutoCloseable {
     /// Ratis does not tell when a single group has started.
     private static final Duration START_POLL = Duration.ofMillis(10);
     /// Longer than the keeper of an idle node rests.
-    private static final long SOON_MICROS = 7_000_000;
+    private static final long SOON_MICROS = 25_000_000;
     private static final Duration RESIGN_TIMEOUT = Duration.ofSeconds(2);
     /// A follower gets the leadership only if it lacks fewer entries, since the group takes no writes until it has them.
     private static final long HANDOVER_LAG_MAX = 64;
@@ -177,7 +177,7 @@ public final class Groups implements AutoCloseable {
     /// Handles a message from another replica. It may block, but not for the sync of an entry.
     public CompletableFuture<byte[]> receive(int group, Request.Raft call) throws IOException {
         if (call.method() == Transport.HEARTBEATS) {
-            return CompletableFuture.completedFuture(Heartbeats.confirm(call.message(), beat -> {
+            return CompletableFuture.completedFuture(Heartbeats.confirm(call.message(), node.timeouts(), beat -> {
                 Running follower = listening(beat.group());
                 return follower != null && follower.inbox().follows(beat);
             }));

@@ -10,9 +10,13 @@ import io.leasehold.structures.internal.replicated.protocol.Request;
 import java.lang.System.Logger.Level;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 import org.apache.ratis.server.leader.FollowerInfo;
@@ -22,18 +26,22 @@ import org.apache.ratis.server.leader.LogAppender;
 ///
 /// Ratis sends a heartbeat when it has not heard from a follower for half an election timeout. This message comes a little earlier, and its
 /// confirmation counts as having heard. Whatever keeps a confirmation from coming thus only brings Ratis's own heartbeats back.
-/// Thread-safe.
+///
+/// While the leader's whole node is idle, one message stands for three: both ends *echo* it to their timers twice. A leader that falls
+/// silent then is noticed 0.9 election timeouts later. No safety rests on those timers. Thread-safe.
 final class Heartbeats {
 
     private static final System.Logger LOG = System.getLogger(Heartbeats.class.getName());
     private static final int PERCENT_OF_ELECTION_TIMEOUT = 45;
+    private static final int ECHOES = 2;
+    private static final ScheduledExecutorService ECHO_TIMER = Threads.timer("leasehold-heartbeat-echoes");
 
     private final Peers peers;
     private final Surroundings node;
     /// By their members, each of which has a thread while it is here. Guarded by this.
     private final Map<Integer, List<LogAppender>> appenders = new HashMap<>();
 
-    /// The message is a list of these, and its response a list of truth values.
+    /// The message is a list of these, and whether to echo them. Its response is a list of truth values.
     ///
     /// @param index of the leader's last entry, which is committed
     record Beat(int group, long term, long index) {
@@ -53,9 +61,19 @@ final class Heartbeats {
     }
 
     /// The response to a message.
-    static byte[] confirm(byte[] message, Predicate<Beat> follows) {
-        List<Beat> beats = Decoder.read(message, in -> in.list(Beat::decode));
+    static byte[] confirm(byte[] message, Timeouts timeouts, Predicate<Beat> follows) {
+        Map.Entry<List<Beat>, Boolean> decoded = Decoder.read(message, in -> Map.entry(in.list(Beat::decode), in.bool()));
+        List<Beat> beats = decoded.getKey();
+        for (int echo = 1; decoded.getValue() && echo <= ECHOES; echo++) {
+            Future<?> _ = ECHO_TIMER.schedule(() -> beats.forEach(beat -> {
+                boolean _ = follows.test(beat);
+            }), echo * pauseNanos(timeouts), TimeUnit.NANOSECONDS);
+        }
         return new Encoder().list(beats, (out, beat) -> out.bool(follows.test(beat))).toBytes();
+    }
+
+    private static long pauseNanos(Timeouts timeouts) {
+        return timeouts.election().toNanos() * PERCENT_OF_ELECTION_TIMEOUT / 100;
     }
 
     /// Stands in for an appender until that stops.
@@ -76,22 +94,27 @@ final class Heartbeats {
     }
 
     private void run(int member) {
-        long pauseNanos = node.timeouts().election().toNanos() * PERCENT_OF_ELECTION_TIMEOUT / 100;
-        while (true) {
-            LockSupport.parkNanos(pauseNanos);
-            List<LogAppender> all = running(member);
-            if (all.isEmpty()) {
-                return;
-            }
+        long pauseNanos = pauseNanos(node.timeouts());
+        LockSupport.parkNanos(pauseNanos);
+        for (List<LogAppender> all = running(member); !all.isEmpty(); all = running(member)) {
+            boolean echoes = node.activity().isIdle();
+            List<FollowerInfo> confirmed = List.of();
             try {
-                send(member, all);
+                confirmed = send(member, all, echoes);
             } catch (RuntimeException e) {
+                node.activity().note();
                 LOG.log(Level.DEBUG, "a member gets a heartbeat from each group", e);
             }
+            int echoesLeft = echoes ? ECHOES : 0;
+            do {
+                confirmed.forEach(FollowerInfo::updateLastRpcResponseTime);
+                LockSupport.parkNanos(pauseNanos);
+            } while (echoesLeft-- > 0 && node.activity().isIdle());
         }
     }
 
-    private void send(int member, List<LogAppender> all) {
+    /// Returns the followers that have confirmed.
+    private List<FollowerInfo> send(int member, List<LogAppender> all, boolean echoes) {
         List<Beat> beats = new ArrayList<>();
         List<FollowerInfo> followers = new ArrayList<>();
         for (LogAppender appender : all) {
@@ -105,17 +128,16 @@ final class Heartbeats {
             }
         }
         if (beats.isEmpty()) {
-            return;
+            return List.of();
         }
-        Request.Raft call = new Request.Raft(Transport.HEARTBEATS, new Encoder().list(beats, (out, beat) -> beat.encode(out)).toBytes());
+        Request.Raft call = new Request.Raft(Transport.HEARTBEATS,
+                new Encoder().list(beats, (out, beat) -> beat.encode(out)).bool(echoes).toBytes());
         byte[] request = new Request(peers.cluster(), Place.CATALOGUE.group(), call).encode();
         if (peers.call(member, request, node.timeouts().append()).answer() instanceof Answer.Data(byte[] response)) {
-            List<Boolean> confirmed = Decoder.read(response, in -> in.list(Decoder::bool));
-            for (int i = 0; i < followers.size(); i++) {
-                if (confirmed.get(i)) {
-                    followers.get(i).updateLastRpcResponseTime();
-                }
-            }
+            Iterator<Boolean> confirmed = Decoder.read(response, in -> in.list(Decoder::bool)).iterator();
+            followers.removeIf(_ -> !confirmed.next());
+            return followers;
         }
+        return List.of();
     }
 }

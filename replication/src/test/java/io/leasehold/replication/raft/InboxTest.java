@@ -255,7 +255,7 @@ final class InboxTest {
 
     private boolean confirms(int group, long term, long index) {
         Encoder message = new Encoder().list(List.of(new Heartbeats.Beat(group, term, index)), (out, beat) -> beat.encode(out));
-        return send(Transport.HEARTBEATS, message.toBytes()).join()[Integer.BYTES] == 1;
+        return send(Transport.HEARTBEATS, message.bool(false).toBytes()).join()[Integer.BYTES] == 1;
     }
 
     @Test

@@ -138,6 +138,10 @@ public final class NodeControl implements ControlLoop.Turns {
         return loop.whenEnded();
     }
 
+    public CompletableFuture<Boolean> ping() {
+        return loop.ask(() -> true);
+    }
+
     /// Has what was asked for before take effect.
     public CompletableFuture<Boolean> catchUp() {
         return loop.ask(this::turn);
