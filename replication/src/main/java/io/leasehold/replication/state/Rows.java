@@ -101,12 +101,12 @@ final class Rows {
     }
 
     private Touched touch(byte[] key) {
-        if (touchedBytes > TOUCHED_BYTES_MAX) {
-            writeTouched();
-        }
         Key wanted = new Key(key);
         Touched entry = touched.get(wanted);
         if (entry == null) {
+            if (touchedBytes > TOUCHED_BYTES_MAX) {
+                writeTouched();
+            }
             entry = new Touched(tables.<byte @Nullable []>get(() -> table.get(key)));
             touched.put(wanted, entry);
             touchedBytes += bytesOf(key, entry.stored);
