@@ -13,7 +13,7 @@ module io.leasehold.lease {
 
     exports io.leasehold.lease;
     exports io.leasehold.lease.call;
-    exports io.leasehold.lease.internal.names to io.leasehold.replication, io.leasehold.structures;
+    exports io.leasehold.lease.internal.names to io.leasehold.replication, io.leasehold.structures, io.leasehold.tools;
     exports io.leasehold.lease.internal.resident to io.leasehold.structures;
 
     uses io.leasehold.lease.DurableNode.Factory;

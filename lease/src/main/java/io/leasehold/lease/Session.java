@@ -2,6 +2,7 @@ package io.leasehold.lease;
 
 import io.leasehold.lease.call.Caller;
 import io.leasehold.lease.call.Delegation;
+import io.leasehold.lease.internal.client.session.ClientListing;
 import io.leasehold.lease.internal.client.session.ClusterNodes;
 import io.leasehold.lease.internal.client.session.HeldLease;
 import io.leasehold.lease.internal.client.session.Identity;
@@ -11,6 +12,7 @@ import io.leasehold.lease.internal.client.session.ResumableSession.Hold;
 import io.leasehold.lease.internal.client.session.SessionCore;
 import io.leasehold.lease.internal.client.session.SessionLife;
 import io.leasehold.lease.internal.client.session.SessionNodes;
+import io.leasehold.lease.internal.names.Clients;
 import io.leasehold.lease.internal.names.Roster;
 import io.leasehold.lease.internal.node.memory.PoolSize;
 import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeap;
@@ -208,6 +210,13 @@ public final class Session implements AutoCloseable {
     @InternalApi
     public Session cluster() {
         return names != null ? this : new Session(ClusterNodes.around(nodes.any().life(), Cluster.IDLE_TIMEOUT));
+    }
+
+    /// The other clients of the session's one node.
+    @InternalApi
+    @SuppressWarnings("exports")
+    public Clients clients() {
+        return ClientListing.atNode(nodes.only("clients"));
     }
 
     /// The members of a cluster's session.

@@ -11,6 +11,7 @@ import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.NodeSettings;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
+import io.leasehold.lease.internal.names.ReservedNames;
 import io.leasehold.rdma.Link;
 import io.leasehold.rdma.Tls;
 import io.leasehold.rdma.internal.shared.Threads;
@@ -126,7 +127,8 @@ public final class ReplicationNode implements DurableNode {
         this.wallClock = wallClock;
         this.random = random;
         objects = ObjectHost.load(options.clock());
-        guard = new Guard(options.policy(), new UUID(random.nextLong(), random.nextLong()).toString(), tls.authenticates());
+        guard = new Guard(options.policy(), ReservedNames.APPLIER_PREFIX + new UUID(random.nextLong(), random.nextLong()),
+                tls.authenticates());
         provider = new Provider(guard, new ReplicaQuotas(guard, () -> groups, options.clock()), objects, data, () -> groups, this::status,
                 health, options.clock());
         node = MemoryNode.startDurable(options.withPolicy(guard), settings, provider);

@@ -110,6 +110,13 @@ public final class Leasehold implements AutoCloseable {
         return new Leasehold(openerOf(() -> session).joiningCluster(), () -> { });
     }
 
+    /// Returns a client on the same session, for a tool that must not bring back what another client has just destroyed. Opening a map,
+    /// cache, queue or counter without replicas throws [NoSuchNameException] if there is none. Closing it closes only its own handles.
+    @InternalApi
+    public Leasehold existingOnly() {
+        return new Leasehold(opener.existingOnly(), () -> { });
+    }
+
     /// Returns a builder for a client with other options.
     public static Builder builder() {
         return new Builder();

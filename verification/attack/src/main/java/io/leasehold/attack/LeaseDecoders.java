@@ -9,6 +9,7 @@ import io.leasehold.lease.NameEntry;
 import io.leasehold.lease.internal.membership.Registration;
 import io.leasehold.lease.internal.membership.Summary;
 import io.leasehold.lease.internal.membership.SummaryHeader;
+import io.leasehold.lease.internal.names.Clients;
 import io.leasehold.lease.internal.names.Listing;
 import io.leasehold.lease.internal.protocol.AwaitChange;
 import io.leasehold.lease.internal.protocol.CallCodec;
@@ -49,6 +50,8 @@ public final class LeaseDecoders {
                         new ControlMessage.AllocateLeased("", new ControlMessage.Acquire(0, 64, 7, LeaseMode.SHARED, 1, 1, 1, 0, false)),
                         new ControlMessage.Seal(1, 2, true), new ControlMessage.Forward(1, 2, 3, 8, 5, 6),
                         new ControlMessage.RosterPage(3, List.of(new Listing(1, 2, true, "10.0.0.1:7471"), new Listing(2, 3, false, ""))),
+                        new ControlMessage.ListClients(5),
+                        new ControlMessage.ClientPage(new Clients(1, List.of(new Clients.Client(2, "shop", 3, 4, 5)))),
                         new ControlMessage.ListNames(5), new ControlMessage.Names(List.of(new NameEntry(Kind.HEAP, "map", 64),
                                 new NameEntry(Kind.NAMED, "zoë", 8)), 9),
                         new ControlMessage.Failed(ControlMessage.Reason.CONFLICT, "later")).map(LeaseDecoders::encoded).toList()),

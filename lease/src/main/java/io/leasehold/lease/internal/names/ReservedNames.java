@@ -14,6 +14,10 @@ public final class ReservedNames {
     public static final String CATALOGUE_PREFIX = "catalogue/";
     /// Changing the members needs WRITE on it.
     public static final Target MEMBERS = new Target(Kind.NAMED, LIBRARY_PREFIX + "members");
+    /// Listing the clients needs WRITE on it.
+    public static final Target CLIENTS = new Target(Kind.NAMED, LIBRARY_PREFIX + "clients");
+    /// Begins the principal as which a durable node writes its replicas. The rest is a secret.
+    public static final String APPLIER_PREFIX = LIBRARY_PREFIX + "applier/";
     /// The lock `NAME` is the named memory `lock/NAME` of [#LOCK_BYTES], also for a policy. Its first word is the latest fencing token.
     public static final String LOCK_PREFIX = "lock/";
     public static final int LOCK_BYTES = 128;

@@ -18,6 +18,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.AllocatePooled;
 import io.leasehold.lease.internal.protocol.ControlMessage.Beat;
 import io.leasehold.lease.internal.protocol.ControlMessage.BeatReply;
 import io.leasehold.lease.internal.protocol.ControlMessage.BeginSweep;
+import io.leasehold.lease.internal.protocol.ControlMessage.ClientPage;
 import io.leasehold.lease.internal.protocol.ControlMessage.Count;
 import io.leasehold.lease.internal.protocol.ControlMessage.CountUnregistered;
 import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeap;
@@ -31,6 +32,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.FreeNamed;
 import io.leasehold.lease.internal.protocol.ControlMessage.Goodbye;
 import io.leasehold.lease.internal.protocol.ControlMessage.Hello;
 import io.leasehold.lease.internal.protocol.ControlMessage.Identify;
+import io.leasehold.lease.internal.protocol.ControlMessage.ListClients;
 import io.leasehold.lease.internal.protocol.ControlMessage.ListNames;
 import io.leasehold.lease.internal.protocol.ControlMessage.MarkLive;
 import io.leasehold.lease.internal.protocol.ControlMessage.MoreKeys;
@@ -122,7 +124,7 @@ final class RequestDesk {
                 connection.send(requestId, memory.upkeep().notices(session, new BeatReply(clientNanos, arrivedNanos, clock.getAsLong())));
                 connection.flush();
             }
-            case MoreKeys _, ReadRoster _ -> connection.send(requestId, answer(session, request));
+            case MoreKeys _, ReadRoster _, ListClients _ -> connection.send(requestId, answer(session, request));
             default -> {
                 if (connection.isNew(session, requestId)) {
                     serveNew(session, requestId, request);
@@ -246,6 +248,7 @@ final class RequestDesk {
                 case MarkLive mark -> memory.upkeep().markLive(session, memory.heap(session, mark.heap()), mark);
                 case EndSweep end -> memory.upkeep().endSweep(session, memory.heap(session, end.heap()), end);
                 case ListNames(long after) -> memory.index().page(session, after);
+                case ListClients(long after) -> new ClientPage(sessions.clients().page(session, after));
                 case ReadRoster(int from) -> memory.roster().page(from);
                 case WriteRoster write -> memory.writeRoster(session, write.listings());
                 case Seal seal -> seals.seal(session, seal);

@@ -14,6 +14,7 @@ import io.leasehold.lease.internal.node.grant.NodeLease;
 import io.leasehold.lease.internal.node.grant.NodeSession;
 import io.leasehold.lease.internal.node.grant.NodeSession.AskedActivation;
 import io.leasehold.lease.internal.node.grant.Partition;
+import io.leasehold.lease.internal.node.grant.Permissions;
 import io.leasehold.lease.internal.node.memory.Account;
 import io.leasehold.lease.internal.node.memory.Allocation;
 import io.leasehold.lease.internal.node.stream.NodeStreams;
@@ -61,6 +62,7 @@ final class SessionTable {
     private final Servers servers;
     private final MemoryDesk memory;
     private final NodeCalls calls;
+    private final ClientIndex clients;
     private final NodeStreams streams;
     private final Leftovers leftovers;
     private final Closer closer;
@@ -83,6 +85,7 @@ final class SessionTable {
         this.servers = servers;
         this.memory = memory;
         this.calls = calls;
+        clients = new ClientIndex(new Permissions(options.policy()), options.clock());
         streams = new NodeStreams(options.node());
         leftovers = new Leftovers(wheel, options.clock());
         this.closer = closer;
@@ -99,6 +102,10 @@ final class SessionTable {
     /// The number of sessions that are no delegates.
     int clientCount() {
         return sessions.size() - calls.delegations().count();
+    }
+
+    ClientIndex clients() {
+        return clients;
     }
 
     NodeStreams streams() {
@@ -189,6 +196,7 @@ final class SessionTable {
             calls.delegations().add(session);
         } else {
             session.partition.activity.sessionBegan();
+            clients.add(session);
         }
         session.see(clock.getAsLong());
         wheel.set(session.term, session.seenNanos + options.sessionTerm().toNanos());
@@ -433,6 +441,7 @@ final class SessionTable {
         wheel.cancel(session.term);
         activating.remove(session);
         sessions.remove(session.id);
+        clients.remove(session);
         servers.remove(session);
         calls.delegations().ended(session);
         for (long requestId : session.replies.unanswered()) {

@@ -21,6 +21,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Allocated;
 import io.leasehold.lease.internal.protocol.ControlMessage.Beat;
 import io.leasehold.lease.internal.protocol.ControlMessage.BeatReply;
 import io.leasehold.lease.internal.protocol.ControlMessage.BeginSweep;
+import io.leasehold.lease.internal.protocol.ControlMessage.ClientPage;
 import io.leasehold.lease.internal.protocol.ControlMessage.Count;
 import io.leasehold.lease.internal.protocol.ControlMessage.CountUnregistered;
 import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeap;
@@ -41,6 +42,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Identified;
 import io.leasehold.lease.internal.protocol.ControlMessage.Identify;
 import io.leasehold.lease.internal.protocol.ControlMessage.Keys;
 import io.leasehold.lease.internal.protocol.ControlMessage.LeaseKey;
+import io.leasehold.lease.internal.protocol.ControlMessage.ListClients;
 import io.leasehold.lease.internal.protocol.ControlMessage.ListNames;
 import io.leasehold.lease.internal.protocol.ControlMessage.MarkLive;
 import io.leasehold.lease.internal.protocol.ControlMessage.MoreKeys;
@@ -113,7 +115,7 @@ import java.util.UUID;
 /// | 16 | Goodbye | 144 | Count |
 /// | 17 | RenameNamed | 145 | Names |
 /// | 18 | Report | 146 | RosterPage |
-/// | 19 | AcquireAll | | |
+/// | 19 | AcquireAll | 147 | ClientPage |
 /// | 20 | AcquireIn | | |
 /// | 21 | Identify | | |
 /// | 22 | ReplaceNamed | | |
@@ -138,6 +140,7 @@ import java.util.UUID;
 /// | 41 | Seal | | |
 /// | 42 | Unseal | | |
 /// | 43 | Forward | | |
+/// | 44 | ListClients | | |
 ///
 /// A node drops the connection at an unknown opcode, so a client sends requests from 20 on only if the node offers their [Feature].
 public final class ControlCodec {
@@ -264,6 +267,7 @@ public final class ControlCodec {
             case MarkLive _ -> Opcode.MARK_LIVE;
             case EndSweep _ -> Opcode.END_SWEEP;
             case ListNames _ -> Opcode.LIST_NAMES;
+            case ListClients _ -> Opcode.LIST_CLIENTS;
             case AllocatePooled _ -> Opcode.ALLOCATE_POOLED;
             case AllocateLeased _ -> Opcode.ALLOCATE_LEASED;
             case Upgrade _ -> Opcode.UPGRADE;
@@ -291,6 +295,7 @@ public final class ControlCodec {
             case SweepBegun _ -> Opcode.SWEEP_BEGUN;
             case Count _ -> Opcode.COUNT;
             case Names _ -> Opcode.NAMES;
+            case ClientPage _ -> Opcode.CLIENT_PAGE;
         };
     }
 
@@ -348,6 +353,7 @@ public final class ControlCodec {
             case Forward(long heap, long seal, long table, long offset, long expected, long word) ->
                 writer.u64(heap).u64(seal).u64(table).u64(offset).u64(expected).u64(word);
             case ListNames(long after) -> writer.u64(after);
+            case ListClients(long after) -> writer.u64(after);
             case AllocatePooled(String hint, long bytes) -> writer.text(hint, NAME_BYTES_MAX).u64(bytes);
             case AllocateLeased(String hint, Acquire acquire) -> writeAcquire(acquire, writer.text(hint, NAME_BYTES_MAX));
             case Upgrade(long lease, int access, LeaseMode mode, long term, long patience) ->
@@ -428,6 +434,7 @@ public final class ControlCodec {
             case SweepBegun(long sweep, boolean hasGarbage, List<Range> sparse) ->
                     writeRanges(sparse, RANGES_MAX, writer.u64(sweep).bool(hasGarbage));
             case RosterPage(long digest, List<Listing> listings) -> RosterCodec.write(listings, writer.u64(digest));
+            case ClientPage page -> ClientsCodec.write(page.clients(), writer);
             case Count(int count) -> writer.u32(count);
             case Names(List<NameEntry> entries, long next) -> {
                 writer.count(entries.size(), NAMES_MAX, "names");
@@ -498,6 +505,7 @@ public final class ControlCodec {
             case Opcode.UNSEAL -> new Unseal(in.u64(), in.u64());
             case Opcode.FORWARD -> new Forward(in.u64(), in.u64(), in.u64(), in.u64(), in.u64(), in.u64());
             case Opcode.LIST_NAMES -> new ListNames(in.u64());
+            case Opcode.LIST_CLIENTS -> new ListClients(in.u64());
             case Opcode.ALLOCATE_POOLED -> new AllocatePooled(in.text(NAME_BYTES_MAX), in.u64());
             case Opcode.ALLOCATE_LEASED -> new AllocateLeased(in.text(NAME_BYTES_MAX), readAcquire(in));
             case Opcode.UPGRADE -> new Upgrade(in.u64(), in.u32(), in.oneOf(LeaseMode.values(), WireCode::of), in.u64(), in.u64());
@@ -560,6 +568,7 @@ public final class ControlCodec {
             case Opcode.SWEEP_BEGUN -> new SweepBegun(in.u64(), in.bool(), readRanges(RANGES_MAX, in));
             case Opcode.NAMES -> new Names(in.list(NAMES_MAX, "names", ControlCodec::readName), in.u64());
             case Opcode.ROSTER_PAGE -> new RosterPage(in.u64(), RosterCodec.read(in));
+            case Opcode.CLIENT_PAGE -> new ClientPage(ClientsCodec.read(in));
             case Opcode.COUNT -> new Count(in.u32());
             default -> throw new MalformedMessageException("unknown opcode " + opcode);
         };
@@ -610,6 +619,7 @@ public final class ControlCodec {
         static final int SEAL = 41;
         static final int UNSEAL = 42;
         static final int FORWARD = 43;
+        static final int LIST_CLIENTS = 44;
 
         static final int FIRST_REPLY = 128;
         static final int WELCOME = 129;
@@ -630,6 +640,7 @@ public final class ControlCodec {
         static final int COUNT = 144;
         static final int NAMES = 145;
         static final int ROSTER_PAGE = 146;
+        static final int CLIENT_PAGE = 147;
 
         private Opcode() {
         }

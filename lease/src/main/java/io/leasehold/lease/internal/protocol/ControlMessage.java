@@ -5,6 +5,7 @@ import io.leasehold.lease.LeaseBacking;
 import io.leasehold.lease.LeaseMode;
 import io.leasehold.lease.NameEntry;
 import io.leasehold.lease.NodeReport;
+import io.leasehold.lease.internal.names.Clients;
 import io.leasehold.lease.internal.names.Listing;
 import java.util.List;
 import java.util.UUID;
@@ -275,6 +276,14 @@ public sealed interface ControlMessage {
     ///
     /// @param after 0 at first, and then what the last response said
     record ListNames(long after) implements Request {
+    }
+
+    /// Asks for the clients with higher numbers.
+    record ListClients(long after) implements Request {
+    }
+
+    /// Response to [ListClients]. A page that is not full is the last.
+    record ClientPage(Clients clients) implements Reply {
     }
 
     /// Response to [ListNames].

@@ -32,7 +32,9 @@ public enum Feature {
     /// The node relinquishes leases and grants unlike ones in one request.
     EXCHANGE(10),
     /// The node keeps a roster of its cluster, and seals and forwards heaps.
-    MOVES(11);
+    MOVES(11),
+    /// The node lists its clients.
+    CLIENTS(12);
 
     private final int bit;
 

@@ -9,6 +9,7 @@ import io.leasehold.lease.LeaseBacking;
 import io.leasehold.lease.LeaseMode;
 import io.leasehold.lease.NameEntry;
 import io.leasehold.lease.NodeReport;
+import io.leasehold.lease.internal.names.Clients;
 import io.leasehold.lease.internal.names.Listing;
 import io.leasehold.lease.internal.protocol.ControlMessage.Acquire;
 import io.leasehold.lease.internal.protocol.ControlMessage.AcquireAll;
@@ -213,6 +214,9 @@ final class RecordedControlProtocolTest {
     @Test
     void theMessagesOfListingKeepTheirBytes() throws MalformedMessageException {
         assertRecorded(new ListNames(1), "044c22001800000008070605040302010100000000000000");
+        assertRecorded(new ControlMessage.ListClients(1), "044c2c001800000008070605040302010100000000000000");
+        assertRecorded(new ControlMessage.ClientPage(new Clients(1, List.of(new Clients.Client(2, "a", 3, 4, 5)))),
+                "044c9300390000000807060504030201010000000000000001000200000000000000010061" + "0300000000000000040000000500000000000000");
         assertRecorded(new Names(List.of(), 0), "044c91001a000000080706050403020100000000000000000000");
         assertRecorded(new Names(List.of(new NameEntry(Kind.HEAP, "a", 1), new NameEntry(Kind.NAMED, "ë", 2)), 3),
                 "044c91003300000008070605040302010200010100610100000000000000000200c3ab02000000000000000300000000000000");

@@ -87,6 +87,9 @@ public record Heaps(Opener opener) {
         Retry.Policy policy = (failure, deadline) -> failure instanceof LeaseConflictException
                 ? failure.getCause() instanceof NoSuchNameException : Retry.REPEATABLE.retries(failure, deadline);
         return opener.connected("opening '" + wanted.name() + "'", timeout, policy, now -> {
+            if (!opener.creates()) {
+                return step.apply(now.openHeap(wanted.name()));
+            }
             try {
                 return step.apply(openHeap(now, wanted, use.rootBytes.applyAsLong(now)));
             } catch (NoSuchNameException e) {

@@ -26,18 +26,24 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param connection always returns the same session, which it may have to connect first
 /// @param joinsCluster whether a session with one member of a durable cluster leads to that cluster's names too
-public record Opener(Supplier<Session> connection, Pacing pacing, List<StructureType> types, Share.Table shares, boolean joinsCluster) {
+/// @param creates whether opening an unreplicated name that is free makes the structure
+public record Opener(Supplier<Session> connection, Pacing pacing, List<StructureType> types, Share.Table shares, boolean joinsCluster,
+        boolean creates) {
     /// How a kind opens a structure that has no replicas.
     public interface Unreplicated<S extends Share.Store> {
         Share<S> open(Heaps heaps, Description wanted, HandleSettings settings, List<?> options);
     }
 
     public Opener(Supplier<Session> connection, Pacing pacing, List<StructureType> types) {
-        this(connection, pacing, types, new Share.Table(), false);
+        this(connection, pacing, types, new Share.Table(), false, true);
     }
 
     public Opener joiningCluster() {
-        return new Opener(connection, pacing, types, shares, true);
+        return new Opener(connection, pacing, types, shares, true, creates);
+    }
+
+    public Opener existingOnly() {
+        return new Opener(connection, pacing, types, new Share.Table(), joinsCluster, false);
     }
 
     private boolean mayJoin() {
@@ -53,7 +59,8 @@ public record Opener(Supplier<Session> connection, Pacing pacing, List<Structure
         if (all.nodes().size() == 1) {
             all.roster().refresh();
         }
-        return all.nodes().equals(session().nodes()) ? Optional.empty() : Optional.of(new Opener(() -> all, pacing, types, shares, false));
+        return all.nodes().equals(session().nodes()) ? Optional.empty()
+                : Optional.of(new Opener(() -> all, pacing, types, shares, false, creates));
     }
 
     /// The way to an unreplicated name. What a member has under its own names comes first, and all else belongs to its cluster.

@@ -23,6 +23,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -37,6 +38,7 @@ final class CallDispatcher {
     private final LeaseAccesses leaseAccesses;
     private final EngineCalls engine;
     private final BufferQuota quota;
+    private final LongAdder served;
     private final Executor connectionThread;
     /// A call stays here until its last frame has left the outbox, so the limit on calls also bounds the outbox.
     private final Map<Long, OpenCall> calls = new LinkedHashMap<>();
@@ -56,13 +58,14 @@ final class CallDispatcher {
     }
 
     CallDispatcher(Providers providers, Permits permits, Delegation delegation, LeaseAccesses leaseAccesses, EngineCalls engine,
-            BufferQuota quota, Executor connectionThread) {
+            BufferQuota quota, LongAdder served, Executor connectionThread) {
         this.delegation = delegation;
         this.leaseAccesses = leaseAccesses;
         this.engine = engine;
         this.providers = providers;
         this.permits = permits;
         this.quota = quota;
+        this.served = served;
         this.connectionThread = connectionThread;
     }
 
@@ -119,6 +122,7 @@ final class CallDispatcher {
             start(call, () -> engine.serve(request, assembly.payload()));
             return;
         }
+        served.increment();
         CallProvider provider;
         Set<AccessRight> rights;
         try {

@@ -94,7 +94,7 @@ public final class NodeCalls {
         LeaseAccesses accesses = new LeaseAccesses(session, fabric, controlThread);
         EngineCalls engine = new EngineCalls(tenants.providerName(), tenants.of(session), server);
         BufferQuota quota = new BufferQuota(bufferBytes);
-        server.start(new CallDispatcher(providers, permits, delegations.of(session), accesses, engine, quota, server),
+        server.start(new CallDispatcher(providers, permits, delegations.of(session), accesses, engine, quota, session.calls, server),
                 () -> controlThread.execute(() -> servers.get(session).remove(server)));
         return null;
     }

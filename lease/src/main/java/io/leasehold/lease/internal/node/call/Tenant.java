@@ -36,7 +36,11 @@ public final class Tenant implements Entrance {
     /// @return false if the session has to be [admitted][#admit] first
     public boolean serve(long allocation, ByteBuffer request, boolean isUpdate, GrowingBuffer response) {
         Tenancy tenancy = find(allocation);
-        return tenancy != null && tenancy.serve(request, isUpdate, response);
+        boolean isServed = tenancy != null && tenancy.serve(request, isUpdate, response);
+        if (isServed) {
+            session.calls.increment();
+        }
+        return isServed;
     }
 
     /// Has the control thread ask the policy, and then run `decided`, whatever the decision.

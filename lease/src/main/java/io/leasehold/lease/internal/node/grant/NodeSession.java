@@ -17,6 +17,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -38,6 +39,8 @@ public final class NodeSession implements Grantee {
     public final Partition partition;
     public final WordRow row;
     public final SessionReplies replies = new SessionReplies();
+    /// The calls that the node has served for it, on any thread.
+    public final LongAdder calls = new LongAdder();
     /// Its leases that have begun and not ended, by id.
     public final IdTable<NodeLease> leases = new IdTable<>(NodeLease::id);
     /// Its requests for leases that are not answered.

@@ -1,0 +1,51 @@
+package io.leasehold.lease.internal.node;
+
+import io.leasehold.lease.AccessPolicy;
+import io.leasehold.lease.internal.names.Clients;
+import io.leasehold.lease.internal.names.ReservedNames;
+import io.leasehold.lease.internal.node.grant.NodeSession;
+import io.leasehold.lease.internal.node.grant.Permissions;
+import io.leasehold.lease.internal.protocol.ClientsCodec;
+import io.leasehold.lease.internal.protocol.RefusedException;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.function.LongSupplier;
+
+/// Numbers the sessions of clients, so that an operator can list them page by page. Only the control thread uses it.
+final class ClientIndex {
+    private final Permissions permissions;
+    private final LongSupplier clock;
+    private final Map<NodeSession, Arrival> arrivals = new LinkedHashMap<>();
+    private long lastNumber;
+    private long callsOfEnded;
+
+    private record Arrival(NodeSession session, long number, long nanos) {
+    }
+
+    ClientIndex(Permissions permissions, LongSupplier clock) {
+        this.permissions = permissions;
+        this.clock = clock;
+    }
+
+    void add(NodeSession session) {
+        if (!session.principal.equals(AccessPolicy.NODE_PRINCIPAL) && !session.principal.startsWith(ReservedNames.APPLIER_PREFIX)) {
+            arrivals.put(session, new Arrival(session, ++lastNumber, clock.getAsLong()));
+        }
+    }
+
+    void remove(NodeSession session) {
+        if (arrivals.remove(session) != null) {
+            callsOfEnded += session.calls.sum();
+        }
+    }
+
+    /// At a node that does not authenticate, knowing a principal is enough to act as it. So only an administrator may ask.
+    Clients page(NodeSession asker, long after) throws RefusedException {
+        permissions.checkMayChange(asker, ReservedNames.CLIENTS.kind(), ReservedNames.CLIENTS.name());
+        long nowNanos = clock.getAsLong();
+        return new Clients(callsOfEnded + arrivals.keySet().stream().mapToLong(session -> session.calls.sum()).sum(),
+                arrivals.values().stream().filter(one -> one.number > after && !one.session.equals(asker)).limit(ClientsCodec.CLIENTS_MAX)
+                        .map(one -> new Clients.Client(one.number, one.session.principal, nowNanos - one.nanos, one.session.leases.size(),
+                                one.session.calls.sum())).toList());
+    }
+}
