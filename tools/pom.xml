@@ -16,6 +16,7 @@
   <properties>
     <forkCount>2</forkCount>
     <gson.version>2.13.2</gson.version>
+    <jline.version>4.6.0</jline.version>
   </properties>
 
   <dependencies>
@@ -29,6 +30,18 @@
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>
       <version>${picocli.version}</version>
+    </dependency>
+    <!-- The shell: quoting, line editing, history and completion, and its way to the terminal. -->
+    <dependency>
+      <groupId>org.jline</groupId>
+      <artifactId>jline-reader</artifactId>
+      <version>${jline.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>org.jline</groupId>
+      <artifactId>jline-terminal-ffm</artifactId>
+      <version>${jline.version}</version>
+      <scope>runtime</scope>
     </dependency>
     <!-- What is printed for programs: records as JSON. Guava brings the same annotations in a later version. -->
     <dependency>

@@ -11,6 +11,8 @@ module io.leasehold.tools {
     requires jdk.httpserver;
     requires micrometer.core;
     requires micrometer.registry.prometheus;
+    requires org.jline.reader;
+    requires org.jline.terminal;
     requires static transitive org.jspecify;
 
     exports io.leasehold.tools;

@@ -9,10 +9,14 @@ import io.leasehold.structures.StructureInfo;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.UncheckedIOException;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -35,9 +39,36 @@ final class Client {
     }
 
     int run(Work work) throws IOException, InterruptedException {
-        try (Nodes.Connection connection = nodes.connect()) {
-            return work.with(connection.client()).code;
+        return run(Nodes.Connection::client, work);
+    }
+
+    private int run(Function<Nodes.Connection, Leasehold> client, Work work) throws IOException, InterruptedException {
+        Optional<Nodes.Shared> shell = nodes.shell();
+        if (shell.isPresent()) {
+            return work.with(client.apply(shell.get().connection())).code;
         }
+        try (Nodes.Connection connection = nodes.connect()) {
+            return work.with(client.apply(connection)).code;
+        }
+    }
+
+    /// For a command that must not create a structure.
+    int runOnExisting(Work work) throws IOException, InterruptedException {
+        return run(Nodes.Connection::existing, work);
+    }
+
+    /// The file of `--file`, if one is given.
+    Optional<ValueFile> file(@Nullable Path path) {
+        Optional<ValueFile> file = Optional.ofNullable(path).map(ValueFile::new);
+        Preconditions.checkArgument(file.filter(ValueFile::isStandard).isEmpty() || nodes.shell().isEmpty(),
+                "the shell needs the standard input and output itself; name a file in place of -");
+        return file;
+    }
+
+    /// The bytes of a value that is given either as an argument or by `--file`.
+    byte[] value(Notation notation, @Nullable String text, @Nullable Path path) throws IOException {
+        Preconditions.checkArgument((text == null) != (path == null), "give either a VALUE or --file");
+        return text != null ? notation.parse(text) : notation.require(file(path).orElseThrow().read());
     }
 
     boolean namesNodes() {

@@ -35,9 +35,9 @@ final class DumpCommands {
             description = {"Writes structures to a file, with their options and times to live.",
                 "Clients may go on meanwhile. Each replicated group is dumped as of one moment, and unreplicated structures are not.",
                 "It names what it cannot reach, dumps the rest, and then exits with 7."})
-    static int dump(@Mixin Client io, @Parameters(index = "0", paramLabel = "FILE") Path file,
-            @Parameters(index = "1..*", arity = "0..*", paramLabel = "NAME", description = "default: all; a 0.1.0 node cannot list them")
-            @Nullable List<String> names,
+    static int dump(@Mixin Client io, @Parameters(index = "0", paramLabel = "FILE", description = "the dump to write") Path file,
+            @Parameters(index = "1..*", arity = "0..*", paramLabel = "NAME",
+                    description = "the structures to dump (default: all, which a node of 0.1.0 cannot list)") @Nullable List<String> names,
             @Option(names = "--data", paramLabel = "DIR", description = "reads the directory of a stopped member instead of running nodes;"
                     + " of several, the most recent copy of each group counts") @Nullable List<Path> directories,
             @Option(names = "--force", description = "replaces the file if it exists, unless the new dump is incomplete") boolean replaces)
@@ -80,7 +80,7 @@ final class DumpCommands {
     @Command(name = "restore", mixinStandardHelpOptions = true,
             description = {"Creates the structures of a dump.",
                 "It first checks the whole file, and that none of the names exists."})
-    static int restore(@Mixin Client io, @Parameters(paramLabel = "FILE") Path file,
+    static int restore(@Mixin Client io, @Parameters(paramLabel = "FILE", description = "a file that `dump` has written") Path file,
             @Option(names = "--replicas", paramLabel = "N", description = "0 makes all volatile (default: as they were)")
             @Nullable Integer replicas,
             @Option(names = "--replace", description = "destroys the structures that have the same names") boolean replaces)

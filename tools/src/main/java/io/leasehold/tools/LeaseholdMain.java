@@ -4,21 +4,14 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.base.Splitter;
 import io.leasehold.lease.NodeMain;
-import io.leasehold.rdma.text.TimeSpan;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
-import java.io.IOException;
-import java.io.InputStream;
 import java.io.PrintWriter;
-import java.io.UncheckedIOException;
 import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Method;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
@@ -70,80 +63,36 @@ public final class LeaseholdMain implements Callable<Integer> {
                 return;
             }
         }
+        System.exit(execute(arguments));
+    }
+
+    static int execute(String... arguments) {
         if (Stream.of(arguments).anyMatch(argument -> argument.contains("\uFFFD"))) {
             System.err.println("leasehold: an argument is not in the encoding of the locale; set LC_ALL=C.UTF-8");
-            System.exit(ExitStatus.USAGE.code);
+            return ExitStatus.USAGE.code;
         }
         // System.out would hide that a pipe has been closed.
         PrintWriter out = new PrintWriter(new FileOutputStream(FileDescriptor.out), true, UTF_8);
-        System.exit(commandLineFor(arguments).setOut(out).execute(arguments));
-    }
-
-    /// The annotated methods and classes.
-    private static List<AnnotatedElement> commands() {
-        return Stream.<AnnotatedElement>concat(Stream.of(NameCommands.class, EntryCommands.class, DumpCommands.class, MoveCommands.class)
-                .flatMap(commands -> CommandLine.getCommandMethods(commands, null).stream()),
-                Stream.of(StatusCommand.class, TopCommand.class, StatCommand.class, MembersCommand.class, PolicyCommand.class)).toList();
+        return commandLineFor(arguments).setOut(out).execute(arguments);
     }
 
     /// Knows only the command that the arguments name, if they name one. Reading the options of all takes longer than most commands run.
     static CommandLine commandLineFor(String... arguments) {
-        return commands().stream().filter(command -> arguments.length > 0
-                        && Objects.requireNonNull(command.getAnnotation(Command.class)).name().equals(arguments[0])).findAny()
-                .map(command -> configure(new CommandLine(new LeaseholdMain()).addSubcommand(CommandSpec.forAnnotatedObject(command))))
-                .orElseGet(LeaseholdMain::commandLine);
+        String name = arguments.length == 0 ? "" : arguments[0];
+        AnnotatedElement command = name.equals("shell") ? ShellCommand.class : Commands.ALL.get(name);
+        return command == null ? commandLine()
+                : Commands.configure(new CommandLine(new LeaseholdMain()).addSubcommand(CommandSpec.forAnnotatedObject(command)));
     }
 
     static CommandLine commandLine() {
         CommandLine line = new CommandLine(new LeaseholdMain());
+        line.getCommandSpec().usageMessage().exitCodeListHeading("Exit status:%n").exitCodeList(ExitStatus.meanings());
         PROGRAMS.forEach(program -> line.addSubcommand(program.spec()));
-        commands().forEach(command -> line.addSubcommand(CommandSpec.forAnnotatedObject(command)));
+        line.addSubcommand(new ShellCommand());
+        Commands.ALL.values().forEach(command -> line.addSubcommand(CommandSpec.forAnnotatedObject(command)));
         CommandSpec completion = CommandSpec.forAnnotatedObject(new AutoComplete.GenerateCompletion()).name("completion");
         completion.usageMessage().description("Prints the completion for bash and zsh: source <(leasehold completion)");
-        return configure(line.addSubcommand(completion).addSubcommand(new CommandLine.HelpCommand()));
-    }
-
-    private static CommandLine configure(CommandLine line) {
-        line.getCommandSpec().usageMessage().exitCodeListHeading("Exit status:%n").exitCodeList(ExitStatus.meanings());
-        setVersion(line, "leasehold " + version());
-        // A value may begin with @.
-        return line.setExpandAtFiles(false).registerConverter(Duration.class, LeaseholdMain::time).setUsageHelpAutoWidth(true)
-                .setExecutionExceptionHandler((failure, command, _) -> report(failure, command));
-    }
-
-    private static Duration time(String text) {
-        try {
-            return TimeSpan.parse(text);
-        } catch (IllegalArgumentException e) {
-            CommandLine.TypeConversionException explained = new CommandLine.TypeConversionException(e.getMessage());
-            explained.initCause(e);
-            throw explained;
-        }
-    }
-
-    private static void setVersion(CommandLine line, String version) {
-        line.getCommandSpec().version(version);
-        line.getSubcommands().values().forEach(command -> setVersion(command, version));
-    }
-
-    private static String version() {
-        try (InputStream in = Objects.requireNonNull(LeaseholdMain.class.getResourceAsStream("version.txt"))) {
-            return new String(in.readAllBytes(), UTF_8).strip();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-    }
-
-    /// What a person did wrong, or a node that is not there, needs no stack trace.
-    static int report(Exception failure, CommandLine command) {
-        String name = command.getCommandSpec().qualifiedName().substring(command.getCommandSpec().root().name().length()).strip();
-        String message = switch (failure) {
-            case NoSuchFileException missing -> missing.getFile() + ": no such file or directory";
-            case java.nio.file.AccessDeniedException denied -> denied.getFile() + ": permission denied";
-            default -> Objects.requireNonNullElse(failure.getMessage(), failure.toString());
-        };
-        command.getErr().println(name + ": " + Terminal.harmless(message));
-        return ExitStatus.of(failure).code;
+        return Commands.configure(line.addSubcommand(completion).addSubcommand(new CommandLine.HelpCommand()));
     }
 
     @Override

@@ -20,7 +20,7 @@ import picocli.CommandLine.Spec;
 
 /// Shows and changes the members of a durable cluster.
 @Command(name = "members", mixinStandardHelpOptions = true,
-        description = "Shows and changes the members of a durable cluster. It is enough that one of the named nodes answers.")
+        description = "Shows and changes the members of a durable cluster. It is enough that one of the named nodes responds.")
 final class MembersCommand {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
@@ -108,7 +108,7 @@ final class MembersCommand {
         if (failure != null) {
             throw failure;
         }
-        throw new IllegalStateException("no durable node answers: " + looks.stream()
+        throw new IllegalStateException("no durable node responds: " + looks.stream()
                 .map(look -> look.address() + (look.report() == null ? " (" + look.failure() + ")" : " (it was started without --data)"))
                 .collect(Collectors.joining(", ")));
     }

@@ -4,6 +4,7 @@ import io.leasehold.lease.NodeUsage;
 import io.leasehold.structures.QueueOptions;
 import io.leasehold.structures.StructureInfo;
 import io.leasehold.structures.StructureInfo.Kind;
+import io.leasehold.tools.types.Sized;
 import io.leasehold.tools.types.Types;
 import java.io.IOException;
 import java.time.Duration;
@@ -54,27 +55,32 @@ final class NameCommands {
             List<Integer> responding = client.session().cluster().successor(Duration.ZERO).usage().stream().map(NodeUsage::node).toList();
             client.session().cluster().nodes().stream().filter(node -> !responding.contains(node))
                     .forEach(node -> io.note("node " + node + " does not respond, so what it holds without replicas is unreachable"));
-            if (io.isJson()) {
-                all.forEach(info -> io.print(fields(info), 0));
-                return ExitStatus.OK;
+            Table table = new Table("NAME", "KIND", "CODECS", "REPLICAS", "MEMORY", "ENTRIES");
+            for (Sized sized : Sized.of(client, all)) {
+                StructureInfo info = sized.info();
+                Map<String, Object> fields = fields(info);
+                sized.entries().ifPresent(entries -> fields.put("size", entries));
+                io.print(fields, 0);
+                table.row(List.of(Terminal.quoted(info.name()), info.kind() == Kind.OTHER ? info.type() : info.kind().toString(),
+                        info.codecs().isEmpty() ? "-" : Terminal.quoted(String.join(", ", info.codecs())),
+                        info.replicas() == 0 ? "-" : String.valueOf(info.replicas()),
+                        info.bytes() == 0 ? "-" : Quantity.bytes(info.bytes()), sized.entries().map(Quantity::count).orElse("-")));
             }
-            Table table = new Table("NAME", "KIND", "CODECS", "REPLICAS", "MEMORY");
-            all.forEach(info -> table.row(List.of(Terminal.quoted(info.name()),
-                    info.kind() == Kind.OTHER ? info.type() : info.kind().toString(),
-                    info.codecs().isEmpty() ? "-" : Terminal.quoted(String.join(", ", info.codecs())),
-                    info.replicas() == 0 ? "-" : String.valueOf(info.replicas()), info.bytes() == 0 ? "-" : Quantity.bytes(info.bytes()))));
-            table.lines().forEach(io::println);
+            if (!io.isJson()) {
+                table.lines().forEach(io::println);
+            }
             return ExitStatus.OK;
         });
     }
 
     @Command(name = "info", mixinStandardHelpOptions = true,
             description = "Shows what a structure is, and how much it holds.")
-    static int info(@Mixin Client io, @Parameters(paramLabel = "NAME") String name) throws IOException, InterruptedException {
+    static int info(@Mixin Client io, @Parameters(paramLabel = "NAME", description = "the name of the structure") String name)
+            throws IOException, InterruptedException {
         return io.run(client -> {
             StructureInfo info = Client.require(client, name);
             Map<String, Object> fields = fields(info);
-            Types.of(info).ifPresent(structure -> fields.putAll(structure.contents().size(client, structure)));
+            fields.putAll(Types.sizeOf(client, info));
             if (io.isJson()) {
                 io.print(fields, 0);
             } else {
@@ -86,7 +92,8 @@ final class NameCommands {
 
     @Command(name = "destroy", mixinStandardHelpOptions = true,
             description = "Destroys a structure with all that it holds.")
-    static int destroy(@Mixin Client io, @Parameters(paramLabel = "NAME") String name) throws IOException, InterruptedException {
+    static int destroy(@Mixin Client io, @Parameters(paramLabel = "NAME", description = "the name of the structure") String name)
+            throws IOException, InterruptedException {
         return io.run(client -> {
             client.destroy(Client.require(client, name));
             io.printAfterChange(Map.of("destroyed", true), 0);

@@ -1,9 +1,13 @@
 package io.leasehold.tools;
 
 import com.google.common.base.Preconditions;
+import com.google.common.base.Splitter;
+import com.google.common.base.Strings;
+import com.google.common.base.Throwables;
 import com.google.common.collect.Comparators;
 import io.leasehold.lease.Cluster;
 import io.leasehold.lease.Discovery;
+import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.rdma.DeviceOptions;
@@ -17,29 +21,39 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
 
 /// Which nodes to watch, as options of a command.
 final class Nodes {
     private static final Duration RENDEZVOUS_TIMEOUT = Duration.ofSeconds(5);
     private static final int NODES_MAX = 1024;
+    private static final String VARIABLE = "LEASEHOLD_NODES";
+    private static final int PORT = 7471;
+    private static final String LOCAL_NODE = "127.0.0.1:" + PORT;
+    private static final Pattern WITHOUT_PORT = Pattern.compile("[^:/]+|\\[.*]");
 
     @Option(names = "--node", paramLabel = "ADDRESS", split = ",",
-            description = "host:port, or the address that a node printed; may be a list, or given several times")
-    private List<String> addresses = new ArrayList<>();
+            description = "HOST[:PORT] of a node; may be a list, or given several times (default: $" + VARIABLE + ", or else " + LOCAL_NODE
+                    + ")")
+    private List<String> given = new ArrayList<>();
 
     @Option(names = "--conf", paramLabel = "FILE",
             description = "the nodes that a cluster.conf lists, or that registered with the memcached of a memcached.conf")
     private @Nullable Path conf;
 
-    @Option(names = "--cluster", paramLabel = "ID", description = "name of the cluster there (default: ${DEFAULT-VALUE})",
+    @Option(names = "--cluster", paramLabel = "ID", description = "the name of the cluster in that memcached (default: ${DEFAULT-VALUE})",
             defaultValue = "leasehold")
     private String cluster = "";
 
     @Option(names = "--numbers", paramLabel = "N",
-            description = "looks there for nodes with numbers below N, up to " + NODES_MAX + " (default: ${DEFAULT-VALUE})",
+            description = "searches it for node numbers below N, up to " + NODES_MAX + " (default: ${DEFAULT-VALUE})",
             defaultValue = "64")
     private int numbers;
 
@@ -48,25 +62,59 @@ final class Nodes {
     private String device = "";
 
     @Option(names = "--timeout", paramLabel = "SECONDS",
-            description = "how long a node may take to answer, 1 to 600 (default: ${DEFAULT-VALUE})", defaultValue = "3")
+            description = "how long a node may take to respond, 1 to 600 (default: ${DEFAULT-VALUE})", defaultValue = "3")
     private int timeoutSeconds;
 
     @Mixin
     private final Credentials credentials = new Credentials();
 
-    /// A client, and the cluster that it must not outlive.
-    record Connection(Leasehold client, @Nullable Cluster cluster) implements AutoCloseable {
+    @Spec(Spec.Target.MIXEE)
+    private CommandSpec spec = CommandSpec.create();
+
+    /// The root of the commands in a shell, which all use its nodes.
+    @Command(name = "")
+    record Shared(Nodes nodes, Connection connection) {
+    }
+
+    /// A client, its twin that creates nothing, and the cluster that they must not outlive.
+    record Connection(Leasehold client, Leasehold existing, @Nullable Cluster cluster) implements AutoCloseable {
+        Connection(Leasehold client, @Nullable Cluster cluster) {
+            this(client, client.existingOnly(), cluster);
+        }
+
         @Override
         public void close() {
-            try (cluster; Session _ = client.session()) {
+            try (cluster; Session _ = client.session(); existing) {
                 client.close();
             }
         }
     }
 
+    Optional<Shared> shell() {
+        return spec.commandLine().getCommandSpec().root().userObject() instanceof Shared shared ? Optional.of(shared) : Optional.empty();
+    }
+
+    /// The addresses of `--node`, or else those of the variable, or else the local node, each with its port.
+    static List<String> addresses(List<String> given, @Nullable String variable) {
+        Splitter list = Splitter.onPattern("[,;\\s]").omitEmptyStrings();
+        List<String> named = list.splitToList(given.isEmpty() ? Strings.nullToEmpty(variable) : String.join(",", given));
+        // A script whose own variable is unset must not reach another node than it means.
+        Preconditions.checkArgument(given.isEmpty() || !named.isEmpty(), "--node is empty; give HOST or HOST:PORT");
+        return named.isEmpty() ? List.of(LOCAL_NODE)
+                : named.stream().map(address -> WITHOUT_PORT.matcher(address).matches() ? address + ":" + PORT : address).toList();
+    }
+
+    private List<String> addresses() {
+        if (given.isEmpty() && spec.commandLine().getParseResult().hasMatchedOption("--node")) {
+            return addresses(List.of(""), null);
+        }
+        return conf != null && given.isEmpty() ? List.of() : addresses(given, System.getenv(VARIABLE));
+    }
+
     /// Connects to the one node, or to the cluster of several or of a file.
     Connection connect() {
         check();
+        List<String> addresses = addresses();
         Preconditions.checkArgument(conf == null || addresses.isEmpty(), "give either --conf or --node");
         Duration timeout = Duration.ofSeconds(timeoutSeconds);
         Cluster found = conf == null ? null : Discovery.read(conf).open(cluster, RENDEZVOUS_TIMEOUT);
@@ -83,18 +131,24 @@ final class Nodes {
                     ? Session.connect(nodes.member(0).address(), timed, tls) : Session.connect(nodes, timed, tls)), found);
         } catch (RuntimeException e) {
             try (found) {
-                throw e;
+                throw e instanceof NodeUnavailableException && given.isEmpty() && addresses.equals(List.of(LOCAL_NODE))
+                        ? NodeUnavailableException.of("no node responds at " + LOCAL_NODE + " (" + Throwables.getRootCause(e).getMessage()
+                                + "). Start one with --port " + PORT + ", or name yours by --node or " + VARIABLE + ".", e) : e;
             }
         }
     }
 
     /// Connects to none of them yet.
     ///
-    /// @throws IllegalArgumentException if there is none, or the options contradict each other
+    /// @throws IllegalArgumentException if the options contradict each other
     /// @throws io.leasehold.rdma.RendezvousException if the memcached does not answer
     Watch open() {
+        return shell().map(Shared::nodes).orElse(this).watch();
+    }
+
+    private Watch watch() {
         check();
-        List<String> all = new ArrayList<>(addresses);
+        List<String> all = new ArrayList<>(addresses());
         if (conf != null) {
             Path file = conf;
             Discovery discovery = Discovery.read(file);
@@ -111,9 +165,6 @@ final class Nodes {
         }
         if (numbers < 1 || numbers > NODES_MAX) {
             throw new IllegalArgumentException("--numbers " + numbers + " is no number from 1 to " + NODES_MAX);
-        }
-        if (conf == null && addresses.isEmpty()) {
-            throw new IllegalArgumentException("say which nodes: --conf FILE for those of a cluster, or --node ADDRESS");
         }
     }
 

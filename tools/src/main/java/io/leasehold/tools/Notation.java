@@ -3,11 +3,14 @@ package io.leasehold.tools;
 import com.google.common.base.Preconditions;
 import com.google.common.base.Utf8;
 import io.leasehold.structures.Codec;
+import io.leasehold.structures.KeyOrder;
 import java.lang.foreign.MemorySegment;
 import java.util.HexFormat;
+import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /// How the command line writes the values of one codec. Those of a codec that it does not know are hexadecimal, after `0x`.
 ///
@@ -15,6 +18,8 @@ import java.util.regex.Pattern;
 record Notation(String codec) {
     static final String KNOWN = "utf-8, bytes, int, long or uuid";
     private static final String HEX = "0x";
+    private static final String ORDERED = "ordered-";
+    private static final Map<String, Integer> LENGTHS = Map.of("int", 4, "long", 8, "double", 8, "uuid", 16);
     private static final Pattern UUID_TEXT = Pattern.compile("\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12}");
 
     /// The notation of a new structure.
@@ -22,6 +27,16 @@ record Notation(String codec) {
         Preconditions.checkArgument(Set.of("utf-8", "bytes", "int", "long", "uuid").contains(codec), "the codec '%s' is not %s", codec,
                 KNOWN);
         return new Notation(codec);
+    }
+
+    /// The same for values, whose codec by default takes whatever their source can hold.
+    static Notation ofNew(@Nullable String codec, boolean isFromFile) {
+        return ofNew(codec != null ? codec : isFromFile ? "bytes" : "utf-8");
+    }
+
+    /// The notation of the keys of a new sorted map.
+    Notation ordered() {
+        return new Notation(ORDERED + (codec.equals("utf-8") ? "string" : codec));
     }
 
     Codec<byte[]> raw() {
@@ -37,14 +52,39 @@ record Notation(String codec) {
             return switch (codec) {
                 case "int" -> encode(Codec.INT, Integer.valueOf(text));
                 case "long" -> encode(Codec.LONG, Long.valueOf(text));
-                case "uuid" -> encode(Codec.UUID_16, UUID.fromString(UUID_TEXT.matcher(text).matches() ? text : ""));
+                case "uuid" -> encode(Codec.UUID_16, uuid(text));
+                case "ordered-string" -> KeyOrder.STRING.encode(text);
+                case "ordered-int" -> KeyOrder.INT.encode(Integer.valueOf(text));
+                case "ordered-long" -> KeyOrder.LONG.encode(Long.valueOf(text));
+                case "ordered-double" -> KeyOrder.DOUBLE.encode(Double.valueOf(text));
+                case "ordered-uuid" -> KeyOrder.UUID_16.encode(uuid(text));
+                case "ordered-bytes" -> new Notation("bytes").parse(text);
                 default -> isText() || (codec.equals("bytes") && !text.startsWith(HEX)) ? encode(Codec.UTF_8, text)
                         : HexFormat.of().parseHex(text.startsWith(HEX) ? text.substring(HEX.length()) : HEX);
             };
         } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException("'" + text + "' is no value of the codec '" + codec + "'"
-                    + (Set.of("int", "long", "uuid").contains(codec) ? "" : "; write its bytes as 0x and pairs of hexadecimal digits"), e);
+                    + (length() > 0 ? "" : "; write its bytes as 0x and pairs of hexadecimal digits"), e);
         }
+    }
+
+    private static UUID uuid(String text) {
+        return UUID.fromString(UUID_TEXT.matcher(text).matches() ? text : "");
+    }
+
+    /// How long each value is; 0 if that varies.
+    private int length() {
+        return LENGTHS.getOrDefault(codec.substring(codec.startsWith(ORDERED) ? ORDERED.length() : 0), 0);
+    }
+
+    private boolean isValue(byte[] bytes) {
+        return isText() ? Utf8.isWellFormed(bytes) : length() == 0 || length() == bytes.length;
+    }
+
+    /// Returns `bytes`, unless programs could not decode them.
+    byte[] require(byte[] bytes) {
+        Preconditions.checkArgument(isValue(bytes), "the file holds no value of the codec '%s'; the codec 'bytes' takes any file", codec);
+        return bytes;
     }
 
     private static <T> byte[] encode(Codec<T> codec, T value) {
@@ -56,11 +96,17 @@ record Notation(String codec) {
     /// A number or a string. Bytes that are no value of the codec are hexadecimal.
     Object show(byte[] bytes) {
         MemorySegment stored = MemorySegment.ofArray(bytes);
-        return switch (codec) {
-            case String _ when isText() && Utf8.isWellFormed(bytes) -> Codec.UTF_8.decode(stored);
-            case String _ when codec.equals("int") && bytes.length == Integer.BYTES -> Codec.INT.decode(stored);
-            case String _ when codec.equals("long") && bytes.length == Long.BYTES -> Codec.LONG.decode(stored);
-            case String _ when codec.equals("uuid") && bytes.length == 2 * Long.BYTES -> Codec.UUID_16.decode(stored).toString();
+        return switch (isValue(bytes) ? isText() ? "utf-8" : codec : "bytes") {
+            case "utf-8" -> Codec.UTF_8.decode(stored);
+            case "int" -> Codec.INT.decode(stored);
+            case "long" -> Codec.LONG.decode(stored);
+            case "uuid" -> Codec.UUID_16.decode(stored).toString();
+            case "ordered-string" -> KeyOrder.STRING.decode(bytes);
+            case "ordered-int" -> KeyOrder.INT.decode(bytes);
+            case "ordered-long" -> KeyOrder.LONG.decode(bytes);
+            // JSON has no number for NaN and the infinities.
+            case "ordered-double" -> KeyOrder.DOUBLE.decode(bytes).toString();
+            case "ordered-uuid" -> KeyOrder.UUID_16.decode(bytes).toString();
             default -> HEX + HexFormat.of().formatHex(bytes);
         };
     }

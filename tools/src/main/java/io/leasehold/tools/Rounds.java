@@ -11,16 +11,16 @@ final class Rounds {
     private static final double INTERVAL_MAX_SECONDS = 3600;
     private static final int PROBES_MAX = 1000;
 
-    @Option(names = "--interval", paramLabel = "SECONDS", description = "time between two looks, 0.1 to 3600 (default: ${DEFAULT-VALUE})",
+    @Option(names = "--interval", paramLabel = "SECONDS", description = "time between two polls, 0.1 to 3600 (default: ${DEFAULT-VALUE})",
             defaultValue = "1")
     private double intervalSeconds;
 
-    @Option(names = "--count", paramLabel = "N", description = "ends after N looks at what has changed; 0 for never (default: 0)",
+    @Option(names = "--count", paramLabel = "N", description = "ends after N intervals; 0 for never (default: 0)",
             defaultValue = "0")
     private long count;
 
     @Option(names = "--probes", paramLabel = "N",
-            description = "how often each kind of operation is tried for a look, 0 to " + PROBES_MAX + " (default: ${DEFAULT-VALUE})",
+            description = "how many probes of each kind a poll sends, 0 to " + PROBES_MAX + " (default: ${DEFAULT-VALUE})",
             defaultValue = "20")
     private int probes;
 

@@ -16,8 +16,8 @@ import picocli.CommandLine.Spec;
 
 /// The sums over all nodes, a line at a time.
 @Command(name = "stat", mixinStandardHelpOptions = true,
-        description = "Prints a line for each look, with sums over all memory nodes: what is in use, and what was done in a second. Of "
-                + "latencies the worst node's p50 is shown, in microseconds.")
+        description = "Prints a line after each interval, with the usage and the rates of all nodes added up. READ, WRITE and GRANT are"
+                + " the median latencies of the slowest node, in microseconds.")
 final class StatCommand implements Callable<Integer> {
     private static final String HEAD = String.format(Locale.ROOT, "%6s%10s%12s%10s%9s%9s%9s%9s%9s%9s%9s%9s%9s%9s", "NODES", "USED",
             "QUARANTINE", "SESSIONS", "LEASES", "GRANTS", "RENEW", "EXPIRE", "CONFLICT", "REFUSE", "RECOVER", "READ", "WRITE", "GRANT");
@@ -29,7 +29,7 @@ final class StatCommand implements Callable<Integer> {
     @Mixin
     private final Rounds rounds = new Rounds();
 
-    @Option(names = "--json", description = "prints one JSON object a look, for programs, with numbers since the nodes were started")
+    @Option(names = "--json", description = "prints a JSON object for each interval, with the totals since the nodes started")
     private boolean json;
 
     @Spec

@@ -16,7 +16,13 @@ import picocli.CommandLine.Spec;
 /// What the nodes of a cluster have and hold, once.
 @Command(name = "status", mixinStandardHelpOptions = true,
         description = {"Shows what the memory nodes have and what of it is in use. The session that asks is not counted.",
-            "For durable nodes it also shows the leader, term and lag of each group. Group 0 is the catalogue."})
+            "For durable nodes it also shows the leader, term and lag of each group. Group 0 is the catalogue."},
+        footerHeading = "Columns:%n",
+        footer = {"  EPOCH       changes with each start of the node", "  TEMPORARY   memory that is freed when its session ends",
+            "  NAMED       memory of locks, arenas and other named allocations",
+            "  STRUCTURES  memory of maps, caches, queues and counters",
+            "  QUARANTINE  the part of that which is freed, and waits for leases to end",
+            "  RKEYS       the remote access keys that leases use", "  PROTECTION  whether memory windows or regions enforce the leases"})
 final class StatusCommand implements Callable<Integer> {
     @Mixin
     private final Nodes nodes = new Nodes();
@@ -49,12 +55,12 @@ final class StatusCommand implements Callable<Integer> {
     }
 
     private static Table table(List<Look> looks) {
-        Table table = new Table("ADDRESS", "NODE", "EPOCH", "UP", "MEMORY", "SESSIONS'", "NAMED", "HEAPS", "QUARANTINE", "FREE",
-                "SESSIONS", "LEASES", "KEYS", "RESTS ON");
+        Table table = new Table("ADDRESS", "NODE", "EPOCH", "UP", "MEMORY", "TEMPORARY", "NAMED", "STRUCTURES", "QUARANTINE", "FREE",
+                "SESSIONS", "LEASES", "RKEYS", "PROTECTION");
         for (Look look : looks) {
             NodeReport report = look.report();
             if (report == null) {
-                table.row(List.of(look.address(), "does not answer: " + look.failure()));
+                table.row(List.of(look.address(), "does not respond: " + look.failure()));
             } else {
                 NodeReport.Memory memory = report.memory();
                 NodeReport.InUse inUse = report.inUse();

@@ -17,10 +17,8 @@ import picocli.CommandLine.Spec;
 
 /// What the nodes do, over and over.
 @Command(name = "top", mixinStandardHelpOptions = true,
-        description = {"Shows what the memory nodes do, again and again: what they grant, refuse and end in a second. What "
-                    + "this program itself has them do is left out.",
-            "Reads, writes and atomics pass a node's CPU by, so it cannot count them. How long they take from here is tried, on "
-                    + "memory of its own; how often operations of a program broke and were posted again, its own SessionMetrics say."})
+        description = {"Shows how many leases each node grants, refuses and ends in a second, apart from this command's own.",
+            "One-sided verbs bypass a node's processor, so it cannot count them. The command measures their latency with probes."})
 final class TopCommand implements Callable<Integer> {
     /// To the upper left corner; and from there, all that was on the screen is gone.
     private static final String CLEAR = "\033[H\033[J";
@@ -31,7 +29,7 @@ final class TopCommand implements Callable<Integer> {
     @Mixin
     private final Rounds rounds = new Rounds();
 
-    @Option(names = "--json", description = "prints one JSON object a look, for programs, with numbers since the nodes were started")
+    @Option(names = "--json", description = "prints a JSON object for each interval, with the totals since the nodes started")
     private boolean json;
 
     @Spec
@@ -58,7 +56,7 @@ final class TopCommand implements Callable<Integer> {
     static List<String> screen(List<Look> before, List<Look> now, double seconds) {
         long answering = now.stream().filter(look -> look.report() != null).count();
         List<String> lines = new ArrayList<>();
-        lines.add(String.format(Locale.ROOT, "%d of %d nodes answer; numbers a second, over %.1f s", answering, now.size(), seconds));
+        lines.add(String.format(Locale.ROOT, "%d of %d nodes respond; rates per second, over %.1f s", answering, now.size(), seconds));
         lines.add("");
         lines.addAll(nodes(before, now, seconds).lines());
         if (now.stream().anyMatch(look -> !look.latencies().isEmpty())) {
@@ -75,7 +73,7 @@ final class TopCommand implements Callable<Integer> {
         for (int i = 0; i < now.size(); i++) {
             NodeReport report = now.get(i).report();
             if (report == null) {
-                table.row(List.of(now.get(i).address(), "does not answer: " + now.get(i).failure()));
+                table.row(List.of(now.get(i).address(), "does not respond: " + now.get(i).failure()));
                 continue;
             }
             Activity done = now.get(i).activitySince(before.get(i));

@@ -7,7 +7,7 @@ import picocli.CommandLine.Command;
 /// The programs `bin/leasehold status`, `top`, `stat` and `members`.
 @Command(name = "bin/leasehold", subcommands = {StatusCommand.class, TopCommand.class, StatCommand.class, MembersCommand.class},
         exitCodeListHeading = "Exit status:%n",
-        exitCodeList = {"0:every node has answered", "1:a node has not, or there is none", "2:the command line is wrong"})
+        exitCodeList = {"0:every node has responded", "1:a node has not, or there is none", "2:the command line is wrong"})
 public final class WatchMain implements Callable<Integer> {
     private WatchMain() {
     }
@@ -19,7 +19,7 @@ public final class WatchMain implements Callable<Integer> {
 
     static CommandLine commandLine() {
         CommandLine line = new CommandLine(new WatchMain());
-        line.setExecutionExceptionHandler((failure, command, _) -> LeaseholdMain.report(failure, command));
+        line.setExecutionExceptionHandler((failure, command, _) -> Commands.report(failure, command));
         return line;
     }
 

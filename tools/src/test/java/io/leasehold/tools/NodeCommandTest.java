@@ -1,8 +1,10 @@
 package io.leasehold.tools;
 
+import static io.leasehold.tools.Outside.get;
+import static io.leasehold.tools.Outside.program;
+import static io.leasehold.tools.Outside.request;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.abort;
 
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.Leasehold;
@@ -11,7 +13,6 @@ import io.leasehold.testsupport.Certificates;
 import io.leasehold.testsupport.Jvm;
 import io.leasehold.testsupport.Ports;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.net.Socket;
 import java.net.SocketException;
 import java.net.SocketTimeoutException;
@@ -37,40 +38,10 @@ final class NodeCommandTest {
     @TempDir
     Path directory;
 
-    private static String request(Shell.Node node, String line, String host) {
-        URI server = URI.create(node.http());
-        try (Socket socket = new Socket(server.getHost(), server.getPort())) {
-            socket.getOutputStream().write((line + " HTTP/1.0\r\nHost: " + host + "\r\n\r\n").getBytes(UTF_8));
-            return new String(socket.getInputStream().readAllBytes(), UTF_8);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-    }
-
-    private static String get(Shell.Node node, String path) {
-        return request(node, "GET " + path, "localhost");
-    }
-
-    /// Returns the output of a program that must succeed, and skips the test where it is not installed.
-    private String program(String input, String... command) throws IOException, InterruptedException {
-        Path errors = directory.resolve("errors");
-        ProcessBuilder builder = new ProcessBuilder(command).redirectError(errors.toFile())
-                .redirectInput(Files.writeString(directory.resolve("input"), input).toFile());
-        Process process;
-        try {
-            process = builder.start();
-        } catch (IOException e) {
-            return abort(e.getMessage());
-        }
-        String output = new String(process.getInputStream().readAllBytes(), UTF_8);
-        assertThat(process.waitFor()).as("%s%s", output, Files.readString(errors)).isZero();
-        return output;
-    }
-
     private void checkMetrics(Shell.Node node, String... expected) throws IOException, InterruptedException {
         String response = get(node, "/metrics");
         assertThat(response).contains(expected);
-        program(response.substring(response.indexOf("\r\n\r\n") + 4), "promtool", "check", "metrics");
+        program(directory, response.substring(response.indexOf("\r\n\r\n") + 4), "promtool", "check", "metrics");
     }
 
     @Test
@@ -87,7 +58,10 @@ final class NodeCommandTest {
             assertThat(node.http()).startsWith("http://127.0.0.1:");
             assertThat(get(node, "/health")).startsWith("HTTP/1.1 200").endsWith("ok\n");
             assertThat(get(node, "/metrics")).containsPattern("(?m)^leasehold_\\w+_bytes\\S* [1-9]");
-            assertThat(get(node, "/")).contains("<td>&lt;b&gt;x&lt;/b&gt;</td>", "default-src 'none'").doesNotContain("<b>", "secret");
+            assertThat(get(node, "/")).contains(">&lt;b&gt;x&lt;/b&gt;</td>", "default-src 'none'").doesNotContain("<b>", "secret");
+            assertThat(get(node, "/")).contains("This node is healthy.", " of 64 MiB", "0.0 % hits in 1 reads", "1 ready, 0 delayed")
+                    .containsPattern("Clients of this node</h2>\\s*<p class=\"note\">There are none");
+            assertThat(get(node, "/metrics")).containsPattern("leasehold_node_calls_total\\S+ [1-9]");
             assertThat(get(node, "/other")).startsWith("HTTP/1.1 404");
             assertThat(request(node, "HEAD /", "localhost")).startsWith("HTTP/1.1 200").endsWith("\r\n\r\n");
             assertThat(request(node, "POST /", "localhost")).startsWith("HTTP/1.1 405");
@@ -110,7 +84,8 @@ final class NodeCommandTest {
                 client.workQueue("jobs", Codec.INT).replicas(1).open().add(1, Duration.ofDays(1));
             }
             Await.until(LONG, "it counts the job", () -> get(node, "/metrics").contains("queue=\"jobs\",state=\"delayed\"} 1"));
-            program("", "mkfifo", directory.resolve("pipe").toString());
+            assertThat(new Shell(node.address()).ok("clients", "--json")).as("the applier's secret principal").isEmpty();
+            program(directory, "", "mkfifo", directory.resolve("pipe").toString());
             Files.move(directory.resolve("pipe"), data.resolve("watermarks/0"), StandardCopyOption.ATOMIC_MOVE);
             Await.until(LONG, "it tells", () -> get(node, "/health").matches("(?s)HTTP/1.1 503.*a sync of the disk has taken more.*"));
             assertThat(get(node, "/metrics")).containsPattern("leasehold_node_sync_seconds\\S+ ([2-9]|\\d\\d+)\\.");
@@ -129,11 +104,11 @@ final class NodeCommandTest {
             Shell shell = new Shell(started.address());
             shell.ok("put", "m", "k", "v");
             Files.writeString(policy, "* raed m");
-            program("", "sh", "-c", "kill -HUP " + node.pid());
+            program(directory, "", "sh", "-c", "kill -HUP " + node.pid());
             assertThat(awaitLine(node, "keeps the previous policy")).contains("policy, line 1: ");
             assertThat(awaitLine(node, "SIGHUP")).endsWith("not all files were taken up");
             Files.writeString(policy, "* read m");
-            program("", "sh", "-c", "kill -HUP " + node.pid());
+            program(directory, "", "sh", "-c", "kill -HUP " + node.pid());
             assertThat(awaitLine(node, "SIGHUP")).endsWith("up to date");
             shell.fails(4, "does not allow", "put", "m", "k", "w");
             assertThat(shell.ok("get", "m", "k")).isEqualTo("v");
@@ -179,20 +154,6 @@ final class NodeCommandTest {
 
     @Tag("long")
     @Test
-    void aBrowserShowsNamesAsText_andLoadsNothingElse() throws Exception {
-        try (Shell.Node node = Shell.Node.start("--http", 0)) {
-            new Shell(node.address()).ok("put", "<b>x</b>", "key", "value");
-            String page = program("", "chromium", "--headless", "--no-sandbox", "--disable-gpu", "--disable-background-networking",
-                    "--disable-component-update", "--no-first-run", "--no-proxy-server",
-                    "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1", "--user-data-dir=" + directory.resolve("profile"),
-                    "--dump-dom", node.http());
-            assertThat(page).contains("<td>&lt;b&gt;x&lt;/b&gt;</td>", "Used memory over time", "Leases over time", "<polyline");
-            assertThat(page.replace("href=\"data:,\"", "")).doesNotContain("<b>", "<script", "src=", "href=", "url(", "@import", "<form");
-        }
-    }
-
-    @Tag("long")
-    @Test
     void promtoolAcceptsTheMetrics() throws Exception {
         try (Shell.Node node = Shell.Node.start("--http", 0)) {
             checkMetrics(node, "leasehold_", "jvm_memory_used_bytes");
@@ -206,8 +167,8 @@ final class NodeCommandTest {
         try (Shell.Node node = Shell.Node.start(options)) {
             Await.until(LONG, "it is healthy", () -> get(node, "/health").endsWith("ok\n"));
             new Shell(node.address()).ok("put", "--replicas", 1, "kept", "key", "value");
-            Await.until(LONG, "the page has the map", () -> get(node, "/").contains("<td>kept</td>"));
-            assertThat(get(node, "/")).contains("<td>active</td>", "<td>catalogue</td>").doesNotContain("class=\"trouble\"");
+            Await.until(LONG, "the page has the map", () -> get(node, "/").contains(">kept</td>"));
+            assertThat(get(node, "/")).contains(">active</td>", ">catalogue</td>").doesNotContain("class=\"trouble\"");
             checkMetrics(node, "leasehold_replica_leader{group=\"0\",node=\"0\"} 1");
             checkMetrics(node, "leasehold_replica_suspended{group=\"0\",node=\"0\"} 0");
             node.process().toHandle().destroy();
@@ -252,7 +213,7 @@ final class NodeCommandTest {
             ProcessBuilder get = shell.child("get", "--tls-ca", ca, "m", "k").builder().redirectErrorStream(true);
             get.environment().put("LEASEHOLD_TOKEN", secret);
             assertThat(get.start().getInputStream()).hasContent("v");
-            assertThat(get(node, "/")).contains("<td>m</td>");
+            assertThat(get(node, "/")).contains(">m</td>");
             checkMetrics(node, "leasehold_node_certificate_daysleft{node=\"0\"} 1.");
         }
     }

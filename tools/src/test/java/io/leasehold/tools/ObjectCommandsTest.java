@@ -43,6 +43,14 @@ final class ObjectCommandsTest {
             assertThat(client.list()).isEmpty();
             shell.ok("restore", dump);
             assertThat(client.sortedMap("scores", KeyOrder.LONG, Codec.UTF_8).open()).containsExactlyEntriesOf(new TreeMap<>(scores));
+
+            shell.ok("put", "scores", -1, "new");
+            shell.ok("remove", "scores", 0);
+            assertThat(shell.ok("get", "scores", -1)).isEqualTo("new");
+            assertThat(shell.ok("scan", "scores", "--from", -2, "--to", 2)).isEqualTo("-2\té-2\n-1\tnew\n1\té1");
+            shell.fails(2, "add --replicas", "put", "--sorted", "words", "b", "v");
+            shell.ok("put", "--sorted", "--replicas", 1, "words", "b", "v");
+            assertThat(client.sortedMap("words", KeyOrder.STRING, Codec.UTF_8).open()).isEqualTo(Map.of("b", "v"));
         }
     }
 

@@ -77,7 +77,7 @@ final class WatchMainTest {
         try (MemoryNode node = node(0)) {
             Printed printed = run("status", "--node", nobody, "--node", node.address().toString());
             assertThat(printed.code()).isEqualTo(1);
-            assertThat(printed.lines().get(1)).startsWith(nobody).contains("does not answer: NodeUnavailableException");
+            assertThat(printed.lines().get(1)).startsWith(nobody).contains("does not respond: NodeUnavailableException");
             assertThat(printed.lines().get(2)).startsWith(node.address().toString()).contains("16 MiB");
         }
     }
@@ -108,7 +108,7 @@ final class WatchMainTest {
         try (MemoryNode node = node(0)) {
             Printed printed = run("top", "--count", "1", "--interval", "0.1", "--node", node.address().toString());
             assertThat(printed.code()).isZero();
-            assertThat(printed.out()).doesNotContain("\033").contains("1 of 1 nodes answer").contains("GRANTS  RENEWALS");
+            assertThat(printed.out()).doesNotContain("\033").contains("1 of 1 nodes respond").contains("GRANTS  RENEWALS");
             assertThat(printed.lines().getLast()).startsWith(node.address().toString()).containsPattern("( +[\\d,.]+ / [\\d,.]+){5}");
             // Its own trials are not counted.
             assertThat(printed.lines().get(3).split(" {2,}")).endsWith("0", "0", "0", "0", "0", "0", "0", "0", "0");
@@ -141,11 +141,11 @@ final class WatchMainTest {
 
     @Test
     void wrongArgumentsAreRefusedWithTheRemedy() {
-        assertThat(run("status")).satisfies(printed -> {
+        assertThat(run("status", "--node", "")).satisfies(printed -> {
             assertThat(printed.code()).isEqualTo(2);
-            assertThat(printed.err()).contains("--conf FILE").contains("--node ADDRESS").doesNotContain("Exception");
+            assertThat(printed.err()).contains("give HOST or HOST:PORT").doesNotContain("Exception");
         });
-        assertThat(run("status", "--node", "nonsense").err()).contains("expected provider:host:port");
+        assertThat(run("status", "--node", "non:sense").err()).contains("expected provider:host:port");
         assertThat(run("top", "--interval", "0", "--node", nobody).code()).isEqualTo(2);
         assertThat(run("nonsense").code()).isEqualTo(2);
     }

@@ -15,6 +15,7 @@ import io.leasehold.lease.NodeSettings;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.Members;
+import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Tags;
@@ -31,6 +32,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.ToDoubleFunction;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
@@ -48,6 +50,8 @@ public final class MonitorServer implements NodeMonitor {
     private final HttpServer server;
     private final NodeView view;
     private final StructureMeters structures;
+    /// Keeps its value while the node does not respond.
+    private final AtomicLong calls = new AtomicLong();
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
     private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     private final Map<MultiGauge, ToLongFunction<Members.Replica>> replicaGauges = new LinkedHashMap<>();
@@ -93,6 +97,11 @@ public final class MonitorServer implements NodeMonitor {
         gauge("lag.entries", "how many entries fewer this replica has applied than the furthest", Members.Replica::lag);
         gauge("stored.bytes", "what the structures of this replica store", Members.Replica::storedBytes);
         gauge("suspended", "1 if this node has suspended an object of the group", replica -> replica.hasSuspendedObject() ? 1 : 0);
+        Tags tags = Tags.of("node", String.valueOf(view.node().number()));
+        Gauge.builder("leasehold.node.healthy", () -> view.trouble().isEmpty() ? 1 : 0).description("1 if /health responds with 200")
+                .tags(tags).register(registry);
+        FunctionCounter.builder("leasehold.node.calls", calls, AtomicLong::get).description("calls served for clients").tags(tags)
+                .register(registry);
         if (view.isDurable()) {
             healthGauge("sync.seconds", "how long the last sync took, or the current one has", health -> health.syncTime().toNanos() / 1e9);
             healthGauge("unapplied.entries", "committed entries that the replicas have yet to apply", Members.Health::unappliedEntries);
@@ -128,6 +137,7 @@ public final class MonitorServer implements NodeMonitor {
                 replica -> MultiGauge.Row.of(Tags.of("group", String.valueOf(replica.group())), value.applyAsLong(replica))).toList(),
                         true));
         structures.show(view.caches().items(), view.workQueues().items());
+        view.clients().items().forEach(clients -> calls.set(clients.calls()));
         return registry.scrape();
     }
 

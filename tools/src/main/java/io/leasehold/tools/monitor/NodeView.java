@@ -2,32 +2,45 @@ package io.leasehold.tools.monitor;
 
 import com.google.common.base.Suppliers;
 import com.google.common.collect.EvictingQueue;
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NodeReport;
+import io.leasehold.lease.internal.names.Clients;
 import io.leasehold.rdma.Tls;
 import io.leasehold.structures.CacheStats;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.Members;
 import io.leasehold.structures.RemoteWorkQueue;
-import io.leasehold.structures.StructureInfo;
+import io.leasehold.tools.types.Sized;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /// What the monitor knows of its node and its cluster. It asks as a client does, and keeps each result for a moment, so that many requests
 /// cost the node little. Thread-safe.
 final class NodeView implements AutoCloseable {
+    static final int STRUCTURES_MAX = 1000;
+
+    /// Without a majority the list takes its whole timeout, just when an operator needs the rest of the page.
+    private static final Duration LIST_WAIT = Duration.ofSeconds(4);
     private static final Duration FRESH = Duration.ofSeconds(1);
     private static final Duration SAMPLE_INTERVAL = Duration.ofSeconds(5);
     private static final int SAMPLES = 720;
@@ -37,7 +50,9 @@ final class NodeView implements AutoCloseable {
     private final Leasehold client;
     private final InstantSource clock;
     private final Supplier<Result<Members.Member>> members;
-    private final Supplier<Result<StructureInfo>> structures;
+    private final Supplier<Result<Sized>> structures;
+    private final Supplier<Result<Clients>> clients;
+    private final Supplier<Map<Integer, Members.Health>> healths;
     private final Supplier<Result<Map.Entry<String, CacheStats>>> caches;
     private final Supplier<Result<Map.Entry<String, RemoteWorkQueue.Counts>>> workQueues;
     private final Supplier<Result<Members.Health>> health;
@@ -45,6 +60,8 @@ final class NodeView implements AutoCloseable {
             Executors.newSingleThreadScheduledExecutor(Thread.ofPlatform().daemon().name("leasehold-monitor").factory());
     // Guarded by itself.
     private final EvictingQueue<Sample> history = EvictingQueue.create(SAMPLES);
+    /// The list that no page has shown yet. Guarded by the memoizer of `structures`.
+    private @Nullable CompletableFuture<Result<Sized>> listing;
 
     /// @param failure empty if there is none
     record Result<T>(List<T> items, String failure) {
@@ -57,7 +74,8 @@ final class NodeView implements AutoCloseable {
         }
     }
 
-    record Sample(Instant time, NodeReport report) {
+    /// @param calls only the regular samples have them, since a rate over a short time would mislead
+    record Sample(Instant time, NodeReport report, OptionalLong calls) {
     }
 
     /// @param client of `node`, which this closes
@@ -67,18 +85,20 @@ final class NodeView implements AutoCloseable {
         this.client = client;
         this.clock = clock;
         members = Suppliers.memoizeWithExpiration(() -> Result.of(() -> isDurable() ? client.members().list() : List.of()), FRESH);
-        structures = Suppliers.memoizeWithExpiration(() -> Result.of(client::list), FRESH);
+        structures = Suppliers.memoizeWithExpiration(this::awaitList, FRESH);
+        clients = Suppliers.memoizeWithExpiration(this::askClients, FRESH);
+        healths = Suppliers.memoizeWithExpiration(this::askHealths, FRESH);
         caches = Suppliers.memoizeWithExpiration(() -> Result.of(() -> List.copyOf(CacheStats.atNode(client).entrySet())), FRESH);
         workQueues = Suppliers.memoizeWithExpiration(
                 () -> Result.of(() -> List.copyOf(RemoteWorkQueue.countsAtNode(client, ledGroups()).entrySet())), FRESH);
-        health = Suppliers.memoizeWithExpiration(
-                () -> Result.of(() -> isDurable() ? client.members().health(node.number()).stream().toList() : List.of()), FRESH);
+        health = Suppliers.memoizeWithExpiration(() -> askHealth(node.number()), FRESH);
     }
 
     void start() {
         Future<?> _ = sampler.scheduleWithFixedDelay(() -> now().items.forEach(sample -> {
+            OptionalLong calls = askClients().items.stream().mapToLong(Clients::calls).findAny();
             synchronized (history) {
-                history.add(sample);
+                history.add(new Sample(sample.time, sample.report, calls));
             }
         }), 0, SAMPLE_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
     }
@@ -93,7 +113,7 @@ final class NodeView implements AutoCloseable {
 
     /// The node's report, unless its control thread does not respond.
     Result<Sample> now() {
-        return Result.of(() -> List.of(new Sample(clock.instant(), node.report())));
+        return Result.of(() -> List.of(new Sample(clock.instant(), node.report(), OptionalLong.empty())));
     }
 
     /// The last hour, the oldest first.
@@ -107,8 +127,48 @@ final class NodeView implements AutoCloseable {
         return members.get();
     }
 
-    Result<StructureInfo> structures() {
+    Result<Sized> structures() {
         return structures.get();
+    }
+
+    private Result<Sized> awaitList() {
+        CompletableFuture<Result<Sized>> asked = listing != null ? listing : CompletableFuture.supplyAsync(
+                () -> Result.of(() -> Sized.of(client, client.list().stream().limit(STRUCTURES_MAX).toList())), Thread::startVirtualThread);
+        listing = null;
+        try {
+            return Uninterruptibles.getUninterruptibly(asked, LIST_WAIT);
+        } catch (ExecutionException e) {
+            return new Result<>(List.of(), String.valueOf(e.getCause()));
+        } catch (TimeoutException _) {
+            listing = asked;
+            return new Result<>(List.of(), "The nodes have not listed them yet. A later refresh shows the outcome.");
+        }
+    }
+
+    Result<Clients> clients() {
+        return clients.get();
+    }
+
+    private Result<Clients> askClients() {
+        return Result.of(() -> List.of(client.session().successor(Duration.ZERO).clients()));
+    }
+
+    /// What the members that respond say of themselves.
+    Map<Integer, Members.Health> healths() {
+        return healths.get();
+    }
+
+    private Map<Integer, Members.Health> askHealths() {
+        Map<Integer, Members.Health> found = new ConcurrentHashMap<>();
+        try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+            members().items.stream().filter(Members.Member::isResponding).forEach(member -> threads.execute(
+                    () -> askHealth(member.node()).items.forEach(said -> found.put(member.node(), said))));
+        }
+        return found;
+    }
+
+    private Result<Members.Health> askHealth(int member) {
+        return Result.of(() -> isDurable() ? client.members().health(member).stream().toList() : List.of());
     }
 
     Result<Map.Entry<String, CacheStats>> caches() {

@@ -1,137 +1,172 @@
 package io.leasehold.tools.monitor;
 
-import com.google.common.html.HtmlEscapers;
+import com.google.common.base.Joiner;
+import com.google.common.collect.Streams;
+import com.google.common.math.LongMath;
 import io.leasehold.lease.NodeReport;
+import io.leasehold.lease.internal.names.Clients;
 import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.structures.Members;
-import io.leasehold.structures.StructureInfo;
+import io.leasehold.structures.Members.Member;
+import io.leasehold.structures.Members.Replica;
 import io.leasehold.tools.Quantity;
 import io.leasehold.tools.monitor.NodeView.Result;
 import io.leasehold.tools.monitor.NodeView.Sample;
+import io.leasehold.tools.types.Sized;
+import io.leasehold.tools.version.Version;
+import java.math.RoundingMode;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.temporal.ChronoUnit;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
-import java.util.function.Function;
-import java.util.function.LongFunction;
-import java.util.function.ToLongFunction;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// The status page of a node, in one piece and without a script. All text that varies goes through [#text].
+/// What the status page of a node says.
 final class StatusPage {
-    private static final int STRUCTURES_MAX = 1000;
-    private static final int WIDTH = 600;
-    private static final int HEIGHT = 140;
-    private static final String HEAD = """
-            <!DOCTYPE html>
-            <html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width">
-            <meta http-equiv="refresh" content="10"><link rel="icon" href="data:,"><style>
-            :root { color-scheme: light dark; }
-            body { font: 15px/1.4 system-ui, sans-serif; max-width: 66rem; margin: 2rem auto; padding: 0 1rem; }
-            table { border-collapse: collapse; }
-            th, td { text-align: left; padding: .25rem 1.2rem .25rem 0; border-bottom: 1px solid #8884; }
-            td { overflow-wrap: anywhere; white-space: pre-wrap; } .trouble { color: #d33; font-weight: bold; }
-            figure { display: inline-block; margin: 0 1.5rem 1rem 0; width: 30rem; max-width: 100%; } figcaption { font-weight: bold; }
-            svg { width: 100%; overflow: visible; } polyline { fill: none; stroke: #27c; stroke-width: 2; } rect { fill: #8881; }
-            text { fill: currentColor; font-size: 14px; }
-            </style>
-            """;
+    private final Html html;
+    private final Result<Member> members;
+    private final Map<Integer, Members.Health> healths;
 
-    private final StringBuilder html = new StringBuilder(HEAD);
-
-    private StatusPage() {
+    private StatusPage(NodeView view) {
+        html = new Html("Leasehold node " + view.node().number());
+        members = view.members();
+        healths = view.healths();
     }
 
     static String of(NodeView view) {
-        StatusPage page = new StatusPage();
-        String title = text("Leasehold node " + view.node().number());
-        page.html.append("<title>").append(title).append("</title></head><body><h1>").append(title).append("</h1>\n");
-        page.trouble(view.trouble());
-        Result<Sample> now = view.now();
-        page.table("This node", now, List.of("Address", "Up", "Memory", "Used", "Quarantine", "Sessions", "Leases"),
-                sample -> Stream.of(usage(view.node().advertisedAddress(), sample.report())));
-        List<Sample> samples = Stream.concat(view.history().stream(), now.items().stream()).toList();
-        page.html.append("<h2>The last hour</h2>\n");
-        page.plot("Used memory", samples, report -> report.memory().usedBytes(), Quantity::bytes);
-        page.plot("Leases", samples, report -> report.inUse().leases(), String::valueOf);
+        StatusPage page = new StatusPage(view);
+        List<Sample> now = view.now().items();
+        EndpointAddress address = view.node().advertisedAddress();
+        page.html.paragraph("note", address.host() + ":" + address.port() + " · version " + Version.text()
+                + (now.isEmpty() ? "" : " · up " + Quantity.time(now.getFirst().report().uptimeNanos())) + " · refreshes every 10 s");
+        page.health(view.trouble());
+        if (!now.isEmpty()) {
+            page.plots(Stream.concat(view.history().stream(), now.stream()).toList());
+        }
         if (view.isDurable()) {
-            page.cluster(view.members());
+            page.members();
+            page.groups();
         }
         page.structures(view.structures());
-        return page.html.append("</body></html>\n").toString();
+        page.clients(view.clients());
+        return page.html.finish();
     }
 
-    private static List<?> usage(EndpointAddress address, NodeReport report) {
-        NodeReport.Memory memory = report.memory();
-        NodeReport.InUse inUse = report.inUse();
-        return List.of(address.host() + ":" + address.port(), Quantity.time(report.uptimeNanos()), Quantity.bytes(memory.totalBytes()),
-                Quantity.bytes(memory.usedBytes()), Quantity.bytes(memory.quarantinedBytes()), inUse.sessions() + " of "
-                        + inUse.sessionsMax(),
-                inUse.leases() + " of " + inUse.leasesMax());
-    }
-
-    private void cluster(Result<Members.Member> members) {
-        table("Nodes", members, List.of("Node", "Address", "State", "Responds", "Room for replicas"),
-                member -> Stream.of(List.of(member.node(), member.address(), member.state().name().toLowerCase(Locale.ROOT),
-                        member.isResponding() ? "yes" : "no", member.isResponding() ? Quantity.bytes(Math.max(0, member.roomBytes()))
-                                : "")));
-        table("Replicas", members, List.of("Node", "Group", "Leader", "Term", "Lag", "Stored"),
-                member -> member.replicas().stream()
-                        .map(replica -> List.of(member.node(), replica.group() == 0 ? "catalogue" : replica.group(),
-                        replica.leader() < 0 ? "none" : replica.leader(), replica.term(), replica.lag(),
-                                Quantity.bytes(replica.storedBytes()))));
-    }
-
-    private void structures(Result<StructureInfo> all) {
-        table("Structures", new Result<>(all.items().stream().limit(STRUCTURES_MAX).toList(), all.failure()),
-                List.of("Name", "Kind", "Codecs", "Replicas", "Memory"), info -> Stream.of(List.of(info.name(), info.kind(),
-                        String.join(", ", info.codecs()), info.replicas() == 0 ? "" : info.replicas(),
-                        info.bytes() == 0 ? "" : Quantity.bytes(info.bytes()))));
-        if (all.items().size() > STRUCTURES_MAX) {
-            html.append("<p>").append(all.items().size() - STRUCTURES_MAX).append(" more are shown by <code>leasehold ls</code>.</p>\n");
+    private void health(String trouble) {
+        String others = members.items().stream().filter(member -> !troubleOf(member).isEmpty())
+                .map(member -> " Node " + member.node() + ": " + troubleOf(member) + ".").collect(Collectors.joining());
+        if (!trouble.isEmpty()) {
+            html.paragraph("trouble", "This node is not healthy: " + trouble + ".");
+        } else if (!others.isEmpty()) {
+            html.paragraph("degraded", "This node is healthy, but its cluster is not." + others);
+        } else {
+            html.paragraph("healthy", "This node is healthy.");
         }
     }
 
-    private static String text(Object value) {
-        return HtmlEscapers.htmlEscaper().escape(value.toString().replaceAll("\\p{Cc}", "\uFFFD"));
+    private String troubleOf(Member member) {
+        Members.Health health = healths.get(member.node());
+        return !member.isResponding() ? "it does not respond" : health == null ? "" : String.join("; ", health.troubles());
     }
 
-    private void trouble(String text) {
-        html.append(text.isEmpty() ? "" : "<p class=\"trouble\">" + text(text) + "</p>\n");
-    }
-
-    private <T> void table(String title, Result<T> result, List<String> head, Function<T, Stream<List<?>>> rows) {
-        html.append("<h2>").append(title).append("</h2>\n");
-        trouble(result.failure());
-        html.append("<table>");
-        row("th", head);
-        result.items().stream().flatMap(rows).forEach(cells -> row("td", cells));
-        html.append("</table>\n");
-    }
-
-    private void row(String tag, List<?> cells) {
-        html.append(cells.stream().map(cell -> "<" + tag + ">" + text(cell) + "</" + tag + ">")
-                .collect(Collectors.joining("", "<tr>", "</tr>\n")));
-    }
-
-    private void plot(String title, List<Sample> samples, ToLongFunction<NodeReport> value, LongFunction<String> unit) {
-        if (samples.isEmpty()) {
-            return;
+    private void plots(List<Sample> samples) {
+        NavigableMap<Instant, Long> used = new TreeMap<>();
+        NavigableMap<Instant, Long> leases = new TreeMap<>();
+        NavigableMap<Instant, Long> calls = new TreeMap<>();
+        for (Sample sample : samples) {
+            used.put(sample.time(), sample.report().memory().usedBytes());
+            leases.put(sample.time(), (long) sample.report().inUse().leases());
         }
-        Instant first = samples.getFirst().time();
-        Instant last = samples.getLast().time();
-        double spanMillis = Math.max(1, Duration.between(first, last).toMillis());
-        long top = Math.max(1, samples.stream().map(Sample::report).mapToLong(value).max().orElseThrow());
-        String points = samples.stream().map(sample -> String.format(Locale.ROOT, "%.1f,%.1f",
-                WIDTH * Duration.between(first, sample.time()).toMillis() / spanMillis,
-                HEIGHT * (1 - (double) value.applyAsLong(sample.report()) / top))).collect(Collectors.joining(" "));
-        html.append(String.format(Locale.ROOT, """
-                <figure><figcaption>%s: %s</figcaption><svg role="img" aria-label="%1$s over time" viewBox="0 -20 %d %d">
-                <rect width="%3$d" height="%5$d"/><polyline points="%6$s"/><text y="-5">0 to %7$s</text>
-                <text y="%8$d">%9$s</text><text x="%3$d" y="%8$d" text-anchor="end">%10$s</text></svg></figure>
-                """, title, text(unit.apply(value.applyAsLong(samples.getLast().report()))), WIDTH, HEIGHT + 40, HEIGHT, points,
-                text(unit.apply(top)), HEIGHT + 16, first.truncatedTo(ChronoUnit.SECONDS), last.truncatedTo(ChronoUnit.SECONDS)));
+        List<Sample> counted = samples.stream().filter(sample -> sample.calls().isPresent()).toList();
+        Streams.forEachPair(counted.stream(), counted.stream().skip(1), (before, after) -> calls.put(after.time(),
+                1000 * (after.calls().orElseThrow() - before.calls().orElseThrow())
+                        / Math.max(1, Duration.between(before.time(), after.time()).toMillis())));
+        NodeReport.Memory memory = samples.getLast().report().memory();
+        String capacity = Quantity.bytes(memory.totalBytes());
+        html.plots(used.firstKey(), used.lastKey(), List.of(
+                new Html.Plot("Used memory", Quantity.bytes(memory.usedBytes()) + " of " + capacity, used, memory.totalBytes(), capacity),
+                counts("Calls a second", calls), counts("Leases", leases)));
+        html.paragraph("note", "One-sided reads and writes bypass the node's processor, and do not count as calls.");
+    }
+
+    /// The scale leaves room above the peak, so that a steady value does not look like a limit.
+    private static Html.Plot counts(String title, NavigableMap<Instant, Long> values) {
+        long peak = values.values().stream().reduce(10L, Math::max);
+        long step = LongMath.pow(10, LongMath.log10(peak, RoundingMode.FLOOR));
+        long top = (peak / step + 1) * step;
+        return new Html.Plot(title, values.isEmpty() ? "not known yet" : count(values.lastEntry().getValue()), values, top, count(top));
+    }
+
+    private void members() {
+        html.table("Members", members.failure(), List.of("Node", "Address", "State", "Health", "Sync time", "Room for replicas"),
+                members.items().stream().map(member -> List.of(member.node(), member.address(),
+                        member.state().name().toLowerCase(Locale.ROOT), !troubleOf(member).isEmpty() ? new Html.Alarm(troubleOf(member))
+                                : healths.containsKey(member.node()) ? "healthy" : "unknown",
+                        syncTime(List.of(member.node())), member.isResponding() ? Quantity.bytes(Math.max(0, member.roomBytes())) : "")));
+    }
+
+    private void groups() {
+        Map<Integer, List<Replica>> groups = members.items().stream().flatMap(member -> member.replicas().stream())
+                .collect(Collectors.groupingBy(Replica::group, TreeMap::new, Collectors.toList()));
+        html.table("Raft groups", members.failure(),
+                List.of("Group", "Leader", "Term", "Nodes", "Worst lag", "Leader's sync", "Slowest sync", "Stored"),
+                groups.values().stream().map(this::group));
+    }
+
+    private List<?> group(List<Replica> replicas) {
+        Replica latest = Collections.max(replicas, Comparator.comparingLong(Replica::term).thenComparingInt(Replica::leader));
+        return List.of(latest.group() == 0 ? "catalogue" : latest.group(),
+                latest.leader() < 0 ? new Html.Alarm("none") : "node " + latest.leader(), latest.term(),
+                Joiner.on(", ").join(latest.voters()), count(replicas.stream().mapToLong(Replica::lag).max().orElseThrow()) + " entries",
+                syncTime(List.of(latest.leader())), syncTime(latest.voters()), Quantity.bytes(latest.storedBytes()));
+    }
+
+    /// The groups of a node share its disk, which the node times.
+    private String syncTime(List<Integer> nodes) {
+        return nodes.stream().flatMap(node -> Stream.ofNullable(healths.get(node))).map(Members.Health::syncTime)
+                .max(Comparator.naturalOrder()).map(time -> String.format(Locale.ROOT, "%,.1f ms", time.toNanos() / 1e6)).orElse("");
+    }
+
+    private void structures(Result<Sized> all) {
+        html.table("Structures", all.failure(), List.of("Name", "Kind", "Entries", "Details", "Replicas", "Memory"),
+                all.items().stream().map(one -> List.of(one.info().name(), one.info().type(),
+                        one.entries().map(StatusPage::count).orElse(""), details(one.size()),
+                        one.info().replicas() == 0 ? "" : one.info().replicas(),
+                        one.info().bytes() == 0 ? "" : Quantity.bytes(one.info().bytes()))));
+        if (all.items().size() == NodeView.STRUCTURES_MAX) {
+            html.paragraph("note", "These are the first " + count(NodeView.STRUCTURES_MAX) + ". The command ls lists all.");
+        }
+    }
+
+    /// A counter's value is data, and stays off the page.
+    private static String details(Map<String, Long> size) {
+        long hits = size.getOrDefault("hits", 0L);
+        long reads = hits + size.getOrDefault("misses", 0L);
+        if (reads > 0) {
+            return String.format(Locale.ROOT, "%.1f %% hits in %,d reads, %,d evictions", 100.0 * hits / reads, reads,
+                    size.get("evictions"));
+        }
+        return !size.containsKey("ready") ? "" : String.format(Locale.ROOT, "%,d ready, %,d delayed, %,d in flight, %,d dead",
+                size.get("ready"), size.get("delayed"), size.get("inFlight"), size.get("deadLetters"));
+    }
+
+    private void clients(Result<Clients> clients) {
+        Map<String, List<Clients.Client>> byPrincipal = clients.items().stream().flatMap(all -> all.sessions().stream())
+                .collect(Collectors.groupingBy(Clients.Client::principal, TreeMap::new, Collectors.toList()));
+        html.table("Clients of this node", clients.failure(), List.of("Principal", "Sessions", "Connected for", "Leases", "Calls"),
+                byPrincipal.values().stream().map(all -> List.of(
+                        all.getFirst().principal().isEmpty() ? "(none)" : all.getFirst().principal(),
+                        all.size(), Quantity.time(all.getFirst().ageNanos()), count(all.stream().mapToLong(Clients.Client::leases).sum()),
+                        count(all.stream().mapToLong(Clients.Client::calls).sum()))));
+    }
+
+    private static String count(long number) {
+        return String.format(Locale.ROOT, "%,d", number);
     }
 }

@@ -1,6 +1,8 @@
 package io.leasehold.tools.types;
 
 import io.leasehold.structures.Backups;
+import io.leasehold.structures.Codec;
+import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.StructureInfo;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
 import io.leasehold.structures.internal.replicated.protocol.Structure;
@@ -30,6 +32,18 @@ public final class Types {
         return named(info.type()).or(() -> named(info.kind().toString())).map(contents -> new Item.Structure(contents, info.name(),
                 info.codecs(), info.capacity(), info.visibility(), info.replicas(), info.partitions(),
                 contents.equals(MEMORY) && Backups.isOfCluster(info) ? Map.of(Pieces.OF_CLUSTER, 1L) : Backups.optionsOf(info)));
+    }
+
+    /// The fields that say how much a structure holds. It leaves no handle open, and creates nothing.
+    public static Map<String, Long> sizeOf(Leasehold client, StructureInfo info) {
+        try (Leasehold reader = client.existingOnly()) {
+            return switch (info.type()) {
+                case "priority-queue" ->
+                    Map.of("size", reader.priorityQueue(info.name(), Codec.raw(info.codecs().getLast())).open().size());
+                case "graph" -> Map.of("size", reader.graph(info.name(), Codec.raw(info.codecs().getLast())).open().edgeCount());
+                default -> of(info).map(structure -> structure.contents().size(reader, structure)).orElse(Map.of());
+            };
+        }
     }
 
     /// As [#of(StructureInfo)], for a name in a catalogue.

@@ -1,0 +1,39 @@
+# shellcheck shell=bash
+# The AOT caches of an unpacked archive, from which a JVM starts with its classes loaded. Sourced by the launcher, which has `home`, `jdk`,
+# `class_path`, and the array `java` with the command and our own options.
+# shellcheck disable=SC2154
+
+# use_aot_cache node|commands: adds the cache to `java`. If there is none yet, it has one made in the background for the next time.
+use_aot_cache() {
+  local folder=${LEASEHOLD_CACHE_DIR-${CACHE_DIRECTORY:-${XDG_CACHE_HOME:-${HOME:-/dev/null}/.cache}/leasehold}} key cache
+  # The JVM refuses to start with both kinds of archive.
+  [[ ! "${LEASEHOLD_JAVA_OPTS:-} ${JDK_JAVA_OPTIONS:-} ${JAVA_TOOL_OPTIONS:-}" =~ AOT|Xshare|Archive|ClassList ]] || return 0
+  # A cache is code, so it must not come from another user.
+  [[ -n "$folder" ]] && { [[ -d "$folder" ]] || (umask 077 && mkdir -p "$folder" 2>/dev/null); } && [[ -O "$folder" ]] || return 0
+  # shellcheck disable=SC2012 # Any change of a jar or of the JDK makes another name.
+  key=$(LC_ALL=C TZ=UTC ls -Llni "$home"/lib/*.jar "$jdk/lib/modules" | cksum)
+  cache=$folder/$1-${key%% *}.aot
+  # Cached machine code may not suit the processor of another host that shares the folder.
+  java+=(-XX:+UnlockDiagnosticVMOptions -XX:-AOTAdapterCaching)
+  if [[ -O "$cache" ]]; then
+    # A JVM that cannot use the cache starts without it, and must not say so among the output.
+    java+=("-XX:AOTCache=$cache" '-Xlog:aot*=off,cds*=off')
+  else
+    make_aot_cache "$1" "$cache" </dev/null >/dev/null 2>&1 &
+  fi
+}
+
+# make_aot_cache KIND FILE: the folder of an attempt keeps others away, and after a failure does so for a day, with the log.
+make_aot_cache() {
+  local work=$2.work
+  find "${2%/*}" -maxdepth 1 \( -name "$1-*.aot.work" -mtime +0 -o -name "$1-*.aot" -atime +30 \) -exec rm -rf {} +
+  mkdir "$work" || return 0
+  # Systemd would take the readiness of the training's node for that of the real one.
+  unset NOTIFY_SOCKET
+  {
+    nice "${java[@]}" -XX:AOTMode=record "-XX:AOTConfiguration=$work/run" -cp "$class_path" \
+      io.leasehold.tools.TrainingMain "$1" "$work/data" &&
+      nice "${java[@]}" -XX:AOTMode=create "-XX:AOTConfiguration=$work/run" "-XX:AOTCache=$work/cache" -cp "$class_path" &&
+      sync "$work/cache" && mv "$work/cache" "$2"
+  } >"$work/log" 2>&1 && rm -rf "$work"
+}

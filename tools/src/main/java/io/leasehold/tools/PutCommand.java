@@ -1,0 +1,89 @@
+package io.leasehold.tools;
+
+import com.google.common.base.Preconditions;
+import io.leasehold.structures.KeyOrder;
+import io.leasehold.structures.Leasehold;
+import io.leasehold.structures.MapBuilder;
+import io.leasehold.structures.ObjectBuilder;
+import io.leasehold.structures.RemoteSortedMap;
+import io.leasehold.structures.StructureInfo;
+import io.leasehold.structures.StructureInfo.Kind;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/// Writes one entry, and has the options of a new map.
+@Command(name = "put", mixinStandardHelpOptions = true, description = "Sets the value of a key. It creates the map if there is none.")
+final class PutCommand implements Callable<Integer> {
+    @Mixin
+    private final Client io = new Client();
+
+    @Parameters(index = "0", paramLabel = "MAP", description = EntryCommands.MAP)
+    private String name = "";
+
+    @Parameters(index = "1", paramLabel = "KEY", description = EntryCommands.KEY)
+    private String key = "";
+
+    @Parameters(index = "2", arity = "0..1", paramLabel = "VALUE", description = "written as a key is; leave it out with --file")
+    private @Nullable String value;
+
+    @Option(names = "--file", paramLabel = "FILE", description = ValueFile.READ)
+    private @Nullable Path file;
+
+    @Option(names = "--ttl", paramLabel = "TIME", description = "the time to live, as 30s or 7d")
+    private Duration ttl = Duration.ZERO;
+
+    @Option(names = "--key-codec", paramLabel = "CODEC", description = "for a new map's keys: " + Notation.KNOWN + " (default: utf-8)")
+    private String keyCodec = "utf-8";
+
+    @Option(names = "--value-codec", paramLabel = "CODEC", description = "for a new map's values (default: utf-8, or bytes with --file)")
+    private @Nullable String valueCodec;
+
+    @Option(names = "--replicas", paramLabel = "N", description = EntryCommands.REPLICAS)
+    private int replicas;
+
+    @Option(names = "--sorted", description = "makes a new map a sorted one, which needs --replicas")
+    private boolean wantsSorted;
+
+    @Option(names = "--events", description = "gives a new map the events that `watch` prints")
+    private boolean wantsEvents;
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        return io.run(this::put);
+    }
+
+    private ExitStatus put(Leasehold client) throws IOException {
+        Optional<StructureInfo> found = client.describe(name).map(info -> Client.requireKind(info, Kind.MAP, Kind.SORTED_MAP));
+        Notation keys = found.map(info -> new Notation(info.codecs().getFirst()))
+                .orElseGet(() -> wantsSorted ? Notation.ofNew(keyCodec).ordered() : Notation.ofNew(keyCodec));
+        Notation values = found.map(info -> new Notation(info.codecs().getLast()))
+                .orElseGet(() -> Notation.ofNew(valueCodec, file != null));
+        // Wrong input must not leave a new map behind.
+        byte[] keyBytes = keys.parse(key);
+        byte[] valueBytes = io.value(values, value, file);
+        if (wantsSorted || found.filter(info -> info.kind() == Kind.SORTED_MAP).isPresent()) {
+            found.ifPresentOrElse(info -> Client.requireKind(info, Kind.SORTED_MAP),
+                    () -> Preconditions.checkArgument(replicas != 0, "a sorted map is always replicated; add --replicas N"));
+            Preconditions.checkArgument(ttl.isZero() && !wantsEvents, "a sorted map has neither times to live nor events");
+            ObjectBuilder<RemoteSortedMap<byte[], byte[]>> map = client.sortedMap(name, KeyOrder.raw(keys.codec()), values.raw());
+            (replicas == 0 ? map : map.replicas(replicas)).open().put(keyBytes, valueBytes);
+        } else if (replicas == 0 && found.filter(Client::isCache).isPresent()) {
+            OpenMap.of(client, found.get()).hashed().set(keyBytes, valueBytes, ttl);
+        } else {
+            MapBuilder<byte[], byte[]> plain = client.map(name, keys.raw(), values.raw()).timeToLive(ttl);
+            MapBuilder<byte[], byte[]> map = wantsEvents ? plain.events() : plain;
+            (replicas == 0 ? map : map.replicas(replicas)).open().set(keyBytes, valueBytes);
+        }
+        io.printAfterChange(Map.of("stored", true), 0);
+        return ExitStatus.OK;
+    }
+}

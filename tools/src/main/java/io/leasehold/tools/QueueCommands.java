@@ -1,0 +1,82 @@
+package io.leasehold.tools;
+
+import io.leasehold.lease.OutcomeUnknownException;
+import io.leasehold.structures.QueueBuilder;
+import io.leasehold.structures.RemoteQueue;
+import io.leasehold.structures.StructureInfo;
+import io.leasehold.structures.StructureInfo.Kind;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/// The commands that change a queue. They close their handles, so that a shell holds back no element or acknowledgement.
+final class QueueCommands {
+    private static final String QUEUE = "the name of the queue";
+
+    private QueueCommands() {
+    }
+
+    private static Notation elementsOf(StructureInfo queue) {
+        return new Notation(Client.requireKind(queue, Kind.QUEUE).codecs().getFirst());
+    }
+
+    @Command(name = "push", mixinStandardHelpOptions = true,
+            description = "Appends an element to a queue. It creates the queue if there is none.")
+    static int push(@Mixin Client io, @Parameters(paramLabel = "QUEUE", description = QUEUE) String name,
+            @Parameters(paramLabel = "VALUE", arity = "0..1", description = EntryCommands.KEY) @Nullable String value,
+            @Option(names = "--file", paramLabel = "FILE", description = ValueFile.READ) @Nullable Path file,
+            @Option(names = "--codec", paramLabel = "CODEC",
+                    description = "for a new queue: " + Notation.KNOWN + " (default: utf-8, or bytes with --file)") @Nullable String codec,
+            @Option(names = "--wait", paramLabel = "TIME", defaultValue = "0s", description = "how long to wait for room") Duration wait,
+            @Option(names = "--replicas", paramLabel = "N", description = EntryCommands.REPLICAS) int replicas)
+            throws IOException, InterruptedException {
+        return io.run(client -> {
+            Notation elements = client.describe(name).map(QueueCommands::elementsOf).orElseGet(() -> Notation.ofNew(codec, file != null));
+            byte[] element = io.value(elements, value, file);
+            QueueBuilder<byte[]> builder = client.queue(name, elements.raw());
+            try (RemoteQueue<byte[]> queue = (replicas == 0 ? builder : builder.replicas(replicas)).open()) {
+                boolean isStored = wait.isZero() ? queue.offer(element) : queue.offer(element, wait.toMillis(), TimeUnit.MILLISECONDS);
+                io.printAfterChange(Map.of("stored", isStored), 0);
+                if (!isStored) {
+                    io.note("queue '" + name + "' is full");
+                }
+                return isStored ? ExitStatus.OK : ExitStatus.FULL;
+            }
+        });
+    }
+
+    @Command(name = "pop", mixinStandardHelpOptions = true, description = "Takes the first element of a queue, and prints it.")
+    static int pop(@Mixin Client io, @Parameters(paramLabel = "QUEUE", description = QUEUE) String name,
+            @Option(names = "--file", paramLabel = "FILE", description = ValueFile.WRITE) @Nullable Path path,
+            @Option(names = "--wait", paramLabel = "TIME", defaultValue = "0s", description = "how long to wait for an element")
+            Duration wait) throws IOException, InterruptedException {
+        Optional<ValueFile> file = io.file(path);
+        file.ifPresent(ValueFile::requireWritable);
+        return io.runOnExisting(client -> {
+            Notation elements = elementsOf(Client.require(client, name));
+            try (RemoteQueue<byte[]> queue = client.queue(name, elements.raw()).open()) {
+                byte[] element = wait.isZero() ? queue.poll() : queue.poll(wait.toMillis(), TimeUnit.MILLISECONDS);
+                if (element == null) {
+                    io.note("queue '" + name + "' is empty");
+                    return ExitStatus.ABSENT;
+                }
+                if (file.isPresent()) {
+                    file.get().write(element);
+                } else {
+                    io.printAfterChange(Map.of("value", elements.show(element)), 1);
+                }
+                return ExitStatus.OK;
+            } catch (IOException e) {
+                throw OutcomeUnknownException.of("an element was taken, but could not be written: " + e.getMessage(), e);
+            }
+        });
+    }
+}

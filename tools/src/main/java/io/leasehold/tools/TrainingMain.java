@@ -1,0 +1,63 @@
+package io.leasehold.tools;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.common.base.Preconditions;
+import io.leasehold.lease.DurableNode;
+import io.leasehold.lease.NodeOptions;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+
+/// The run from which the archive's launcher makes an AOT cache. It uses only a node of its own, on a free port of the loopback address.
+final class TrainingMain {
+    private static final List<String> USUAL = List.of("put m k v", "get m k", "get --json m k", "scan m", "remove m k", "push q v", "pop q",
+            "add c", "put --replicas 1 r k v", "get r k", "ls", "info m", "status", "destroy m");
+
+    private TrainingMain() {
+    }
+
+    /// Starts a node, and runs the usual commands there. The arguments are the side that runs in this process, `node` or `commands`, and
+    /// an empty directory. The other side is a child process, since a JVM loads all classes of its cache.
+    static void main(String[] arguments) throws IOException {
+        switch (arguments[0]) {
+            case "node" -> trainNode(Path.of(arguments[1]));
+            case "commands" -> trainCommands(arguments[1]);
+            default -> runCommands(arguments[1]);
+        }
+        System.exit(0);
+    }
+
+    private static void trainNode(Path data) throws IOException {
+        try (DurableNode durable = DurableNode.start(NodeOptions.ofMemory(64 << 20), data, List.of())) {
+            Process client = child(TrainingMain.class, "client", durable.node().address().toString());
+            Preconditions.checkState(client.onExit().join().exitValue() == 0, "the client has failed");
+        }
+    }
+
+    private static void trainCommands(String data) throws IOException {
+        Process node = child(LeaseholdMain.class, "node", "--memory", "64m", "--data", data, "--until-stdin-closes");
+        try {
+            runCommands(node.inputReader(UTF_8).lines().filter(line -> line.startsWith("leasehold node 0 at ")).findFirst().orElseThrow()
+                    .replaceFirst(".*? at soft:([^/]+)/.*", "$1"));
+        } finally {
+            node.destroy();
+            node.onExit().join();
+        }
+    }
+
+    private static void runCommands(String address) {
+        for (String command : USUAL) {
+            String[] words = (command + " --timeout 60 --node " + address).split(" ", -1);
+            Preconditions.checkState(LeaseholdMain.execute(words) == 0, "'%s' has failed", command);
+        }
+    }
+
+    private static Process child(Class<?> main, String... arguments) throws IOException {
+        Stream<String> java = Stream.of(Path.of(System.getProperty("java.home"), "bin", "java").toString(), "-XX:TieredStopAtLevel=1",
+                "--enable-native-access=ALL-UNNAMED", "-cp", System.getProperty("java.class.path"), main.getName());
+        return new ProcessBuilder(Stream.concat(java, Stream.of(arguments)).toList()).redirectError(ProcessBuilder.Redirect.INHERIT)
+                .start();
+    }
+}

@@ -1,0 +1,45 @@
+package io.leasehold.tools;
+
+import com.google.common.base.Preconditions;
+import java.io.FileDescriptor;
+import java.io.FileOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/// A file that holds one value, byte for byte. `-` means the standard input or output.
+record ValueFile(Path path) {
+    static final String READ = "takes the value from this file, unchanged; - is the standard input";
+    static final String WRITE = "writes the value to this file, unchanged; - is the standard output";
+
+    private static final int BYTES_MAX = 64 << 20;
+
+    boolean isStandard() {
+        return path.toString().equals("-");
+    }
+
+    byte[] read() throws IOException {
+        try (InputStream in = isStandard() ? System.in : Files.newInputStream(path)) {
+            byte[] value = in.readNBytes(BYTES_MAX + 1);
+            Preconditions.checkArgument(value.length <= BYTES_MAX, "the value is longer than the limit of 64 MiB; split it");
+            return value;
+        }
+    }
+
+    /// For a command that would lose the value otherwise.
+    void requireWritable() {
+        Path folder = path.toAbsolutePath().resolveSibling("");
+        Preconditions.checkState(isStandard() || (Files.exists(path) ? Files.isWritable(path) && !Files.isDirectory(path)
+                : Files.isDirectory(folder) && Files.isWritable(folder)), "%s cannot be written, so nothing was changed", path);
+    }
+
+    void write(byte[] value) throws IOException {
+        if (isStandard()) {
+            // System.out would hide a failure.
+            new FileOutputStream(FileDescriptor.out).write(value);
+        } else {
+            Files.write(path, value);
+        }
+    }
+}

@@ -1,0 +1,80 @@
+package io.leasehold.tools;
+
+import com.google.common.base.Preconditions;
+import com.google.common.collect.ImmutableMap;
+import com.google.common.util.concurrent.Uninterruptibles;
+import io.leasehold.structures.Backups;
+import io.leasehold.structures.Leasehold;
+import io.leasehold.structures.MapEvent;
+import io.leasehold.structures.RemoteHashMap;
+import io.leasehold.structures.StructureInfo;
+import io.leasehold.structures.StructureInfo.Kind;
+import io.leasehold.structures.Subscription;
+import java.io.IOException;
+import java.util.Map;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+/// Prints the events of a map.
+@Command(name = "watch", mixinStandardHelpOptions = true,
+        description = {"Prints each change of a cache, or of a map that has events, until Ctrl-C.",
+            "A line has the kind of change, the key and the new value. The line `missed` stands for changes that the node no longer had."})
+final class WatchCommand implements Callable<Integer> {
+    @Mixin
+    private final Client io = new Client();
+
+    @Mixin
+    private final Selection selection = new Selection();
+
+    @Parameters(paramLabel = "MAP", description = "the name of the map or cache")
+    private String name = "";
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        return io.runOnExisting(this::watch);
+    }
+
+    private ExitStatus watch(Leasehold client) throws InterruptedException {
+        StructureInfo info = Client.requireKind(Client.require(client, name), Kind.MAP);
+        Preconditions.checkState(Client.isCache(info) || Backups.optionsOf(info).containsKey("events"),
+                "the %s has no events; only a new map can get them, by `put --events` or MapBuilder.events()", info);
+        OpenMap open = OpenMap.of(client, info);
+        Predicate<Object> isWanted = selection.filter();
+        // A slow reader holds up the subscription, which then tells what it has missed.
+        BlockingQueue<Map<String, ?>> lines = new ArrayBlockingQueue<>(2);
+        try (RemoteHashMap<byte[], byte[]> map = open.hashed(); Subscription events = map.listen(event -> {
+            if (isWanted.test(open.keys().show(event.key()))) {
+                Uninterruptibles.putUninterruptibly(lines, fields(open, event));
+            }
+        }, () -> Uninterruptibles.putUninterruptibly(lines, Map.of("event", "missed")))) {
+            io.note("following the " + info);
+            for (long left = selection.limit(); left > 0; ) {
+                Map<String, ?> line = lines.poll(1, TimeUnit.SECONDS);
+                if (line != null) {
+                    io.print(line, line.size());
+                    left--;
+                } else if (!events.isActive()) {
+                    // This throws the cause.
+                    events.catchUp();
+                    return ExitStatus.FAILED;
+                }
+            }
+            return ExitStatus.OK;
+        } finally {
+            lines.clear();
+        }
+    }
+
+    private static Map<String, ?> fields(OpenMap open, MapEvent<byte[], byte[]> event) {
+        Object key = open.keys().show(event.key());
+        byte[] value = event.value();
+        return value == null ? ImmutableMap.of("event", event.type(), "key", key)
+                : ImmutableMap.of("event", event.type(), "key", key, "value", open.values().show(value));
+    }
+}
