@@ -317,7 +317,7 @@ public final class Batch implements AutoCloseable {
             case POSTED -> "the batch was posted: wait for it first";
             case EXECUTING -> "the batch is executing: wait for its future";
             case EXECUTED -> "the batch was executed: reset it first";
-            case ABANDONED -> "the batch was not answered in time: reset it first";
+            case ABANDONED -> "the batch did not complete in time: reset it first";
             case CLOSED -> "the batch is closed";
         });
     }

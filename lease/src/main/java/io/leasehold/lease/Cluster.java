@@ -118,7 +118,7 @@ public final class Cluster implements AutoCloseable {
             try {
                 look(from);
             } catch (RendezvousException | IllegalStateException e) {
-                LOG.log(System.Logger.Level.DEBUG, "the board of the cluster cannot be reached; what was known stays known", e);
+                LOG.log(System.Logger.Level.DEBUG, "the discovery registry cannot be reached; what was known stays known", e);
             }
         }
     }

@@ -74,7 +74,7 @@ final class ClusterNames {
                 catalogue.requireEnough(poll);
                 if (placement == null) {
                     throw poll.words().isEmpty() ? noSuchName(kind, name) : new NoSuchNameException("there is no " + kind.name + " '" + name
-                            + "': it was freed, or lost when node " + Catalogue.node(poll.words().getFirst()) + " was started anew");
+                            + "': it was freed, or lost when node " + Catalogue.node(poll.words().getFirst()) + " was restarted");
                 }
                 own = make(kind, name, placement);
                 if (propose(kind, poll, own)) {

@@ -72,7 +72,7 @@ public final class Membership implements AutoCloseable {
             }
             if (now.epoch() != first.epoch() || now.beat() != first.beat()) {
                 throw new IllegalArgumentException("node " + registration.number() + " of this cluster is at " + now.address()
-                        + " and gives signs of life: give this one another number, or end that one first");
+                        + " and sends heartbeats: give this one another number, or end that one first");
             }
         }
     }
@@ -155,7 +155,7 @@ public final class Membership implements AutoCloseable {
             beating.join();
             board.withdraw(Registration.name(registration.number()));
         } catch (RendezvousException e) {
-            LOG.log(System.Logger.Level.DEBUG, "the board of the cluster cannot be reached; the registration lapses", e);
+            LOG.log(System.Logger.Level.DEBUG, "the discovery registry cannot be reached; the registration lapses", e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

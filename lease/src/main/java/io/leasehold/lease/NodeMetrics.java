@@ -50,7 +50,7 @@ public final class NodeMetrics implements MeterBinder, AutoCloseable {
         gauge(registry, "leases.max", null, "most leases at once", report -> report.inUse().leasesMax());
         gauge(registry, "keys", "keys", "memory windows or regions in use", report -> report.inUse().keys());
         counter(registry, "sessions.begun", "sessions that were made", activity -> activity.sessionsBegun());
-        counter(registry, "sessions.silent", "sessions that ended without a sign of life", activity -> activity.sessionsSilent());
+        counter(registry, "sessions.silent", "sessions that ended for lack of heartbeats", activity -> activity.sessionsSilent());
         counter(registry, "grants", "leases granted", activity -> activity.grants());
         counter(registry, "extensions", "deadlines that had moved when they came", activity -> activity.extensions());
         counter(registry, "expiries", "leases that ended at their deadline", activity -> activity.expiries());

@@ -42,7 +42,7 @@ public final class SessionMetrics implements MeterBinder, AutoCloseable {
         counter(registry, "extensions", "deadlines moved", counts -> counts.extensions());
         counter(registry, "recoveries", "data queue pairs that broke and were replaced", counts -> counts.recoveries());
         counter(registry, "replays", "operations posted again after that", counts -> counts.replays());
-        counter(registry, "reconnections", "control connections made anew", counts -> counts.reconnections());
+        counter(registry, "reconnections", "control connections that were replaced", counts -> counts.reconnections());
     }
 
     /// Removes the meters from every registry, which holds the session until then. Closing twice is harmless.

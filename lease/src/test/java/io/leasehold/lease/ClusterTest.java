@@ -408,7 +408,7 @@ final class ClusterTest {
 
         Session later = session();
         assertThatThrownBy(() -> later.open("lost")).isInstanceOf(NoSuchNameException.class)
-                .hasMessageContaining("lost when node 1 was started anew");
+                .hasMessageContaining("lost when node 1 was restarted");
         NamedMemory again = later.openOrCreate("lost", 64, Placement.on(1));
         assertThat(again.created()).isTrue();
         assertThat(get(later, again.address())).isZero();

@@ -121,10 +121,10 @@ final class MemcachedRendezvous implements Rendezvous {
             return reached.get(deadline.remainingNanos(), TimeUnit.NANOSECONDS);
         } catch (ExecutionException e) {
             Throwable cause = e.getCause();
-            String what = cause instanceof SocketTimeoutException ? "it did not answer" : cause.getMessage();
+            String what = cause instanceof SocketTimeoutException ? "it did not respond" : cause.getMessage();
             throw failure(conf, "connect", deadline, what + "; start a memcached there or correct its address", cause);
         } catch (TimeoutException e) {
-            throw failure(conf, "connect", deadline, "it did not answer; start a memcached there or correct its address", e);
+            throw failure(conf, "connect", deadline, "it did not respond; start a memcached there or correct its address", e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw failure(conf, "connect", deadline, "the thread was interrupted", e);
@@ -384,7 +384,7 @@ final class MemcachedRendezvous implements Rendezvous {
                 throw failure(conf, phase, deadline, "the thread was interrupted", e);
             } catch (TimeoutException e) {
                 link.markSuspect();
-                throw failure(conf, phase, deadline, "no answer; is a memcached running there, and reachable?", e);
+                throw failure(conf, phase, deadline, "no response; is a memcached running there, and reachable?", e);
             } catch (ExecutionException | IllegalStateException e) {
                 // IllegalStateException: spymemcached cancelled the request or could not queue it.
                 link.markSuspect();

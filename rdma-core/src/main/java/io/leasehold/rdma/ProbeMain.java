@@ -59,7 +59,7 @@ final class ProbeMain {
             ProbeReport report = device.probe();
             out.println("device " + attributes.name() + " of provider '" + attributes.provider() + "': "
                     + attributes.maxWindows() + " memory windows of " + attributes.windowTypes() + ", " + attributes.maxQueuePairs()
-                    + " queue pairs, " + attributes.maxReadAtomic() + " READs and atomics on the way on each");
+                    + " queue pairs, " + attributes.maxReadAtomic() + " READs and atomics in flight on each");
             report.trials().forEach(out::println);
             int failed = report.failures().size();
             boolean onWindows = attributes.windowBoundsEnforced() && attributes.windowTypes().contains(MemoryWindowType.TYPE_2B);
@@ -67,7 +67,7 @@ final class ProbeMain {
             out.println((failed == 0 ? "All " + report.trials().size() + " trials ended as they must: "
                     : failed + " of " + report.trials().size() + " trials FAILED: ")
                     + (hold ? "leases on this device hold" : "this device does not enforce all that leases promise")
-                    + (onWindows ? "." : "; they rest on memory regions."));
+                    + (onWindows ? "." : "; memory regions enforce them."));
             return failed == 0 ? 0 : EXIT_FAILED;
         } catch (RdmaException e) {
             err.println("leasehold probe: " + e.getMessage());

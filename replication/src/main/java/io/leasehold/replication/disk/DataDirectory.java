@@ -227,7 +227,7 @@ public final class DataDirectory implements AutoCloseable {
         } catch (Damage _) {
             // It is written below.
         }
-        LOG.log(Level.WARNING, "{0} is damaged or missing; writing it anew", file);
+        LOG.log(Level.WARNING, "{0} is damaged or missing; rewriting it", file);
         write(root, identity);
     }
 

@@ -80,7 +80,7 @@ public record StoredSnapshot(Path file, TermIndex position) {
     }
 
     private Damage badDigest(String state) {
-        return new Damage("the digest " + digestFile() + " is " + state + " (`md5sum -b` of the snapshot writes it anew)");
+        return new Damage("the digest " + digestFile() + " is " + state + " (`md5sum -b` of the snapshot rewrites it)");
     }
 
     /// Makes `source`, which is synced, this snapshot.

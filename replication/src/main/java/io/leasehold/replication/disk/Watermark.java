@@ -215,7 +215,7 @@ public final class Watermark implements AutoCloseable {
             }
             DataDirectory.replace(path, mark().encode());
             reopen();
-            LOG.log(Level.WARNING, "the watermark {0} was damaged or missing, and is written anew", path);
+            LOG.log(Level.WARNING, "the watermark {0} was damaged or missing, and is rewritten", path);
         }
     }
 

@@ -58,7 +58,7 @@ final class Inbox {
         }
         if (hasForgotten && replica.snapshots().getLatestSnapshot() == null && division.getRaftLog().getNextIndex() == 0
                 && !admitsAnew(call)) {
-            throw new IOException("this node has deleted its replica of group " + group + ", and waits to be admitted anew");
+            throw new IOException("this node has deleted its replica of group " + group + ", and waits to be admitted again");
         }
         CompletableFuture<? extends MessageLite> reply = switch (call.method()) {
             case Transport.VOTE -> CompletableFuture.completedFuture(vote(RequestVoteRequestProto.parseFrom(call.message())));

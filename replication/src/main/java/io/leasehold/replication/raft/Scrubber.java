@@ -62,7 +62,7 @@ final class Scrubber {
         } catch (IOException e) {
             snapshotDamage = String.valueOf(e.getMessage());
             if (!isKnown) {
-                LOG.log(Level.WARNING, "{0}; writing it anew from memory", snapshotDamage);
+                LOG.log(Level.WARNING, "{0}; rewriting it from memory", snapshotDamage);
             }
             throw e;
         }

@@ -316,12 +316,12 @@ final class InboxTest {
         groups.ensure(GROUP, FOUNDERS);
 
         assertThat(groups.progress().getFirst().voters()).isEmpty();
-        assertThatThrownBy(() -> append(1, "of a deposed leader").join()).hasMessageContaining("admitted anew");
-        assertThatThrownBy(() -> offerSnapshot(5, FOUNDERS)).hasMessageContaining("admitted anew");
-        assertThatThrownBy(() -> offerSnapshot(10, FOUNDERS.subList(1, 3))).hasMessageContaining("admitted anew");
+        assertThatThrownBy(() -> append(1, "of a deposed leader").join()).hasMessageContaining("admitted again");
+        assertThatThrownBy(() -> offerSnapshot(5, FOUNDERS)).hasMessageContaining("admitted again");
+        assertThatThrownBy(() -> offerSnapshot(10, FOUNDERS.subList(1, 3))).hasMessageContaining("admitted again");
         offerSnapshot(9, FOUNDERS.subList(1, 3));
         assertThatThrownBy(() -> send(Transport.VOTE, RequestVoteRequestProto.newBuilder().setServerRequest(from(2)).build()).join())
-                .hasMessageContaining("admitted anew");
+                .hasMessageContaining("admitted again");
         checkAtNextStart();
         assertThat(data.identity().forgotten()).containsExactly(GROUP);
     }

@@ -165,7 +165,7 @@ final class LeaseRules {
             throw bad("access bits 0x" + Integer.toHexString(access) + " are none of READ, WRITE and ATOMIC");
         }
         if (unitNanos < 1 || units < 1 || lifeNanos < 1 || patienceNanos < 0) {
-            throw bad("unit " + unitNanos + " ns, " + units + " units, longest life " + lifeNanos + " ns or patience " + patienceNanos
+            throw bad("unit " + unitNanos + " ns, " + units + " units, longest life " + lifeNanos + " ns or wait " + patienceNanos
                     + " ns is out of range");
         }
     }

@@ -128,7 +128,7 @@ final class SessionTable {
             throw new RefusedException(Reason.BAD_REQUEST, "the session is not the one of the connection request");
         }
         if (hello.nodeEpochExpected() != 0 && hello.nodeEpochExpected() != epoch) {
-            throw new RefusedException(Reason.UNAVAILABLE, "the node was started anew: what the session had there is gone");
+            throw new RefusedException(Reason.UNAVAILABLE, "the node was restarted: what the session had there is gone");
         }
         if (!connection.admission().getAsBoolean()) {
             throw new RefusedException(Reason.NOT_PERMITTED, WITHDRAWN);
@@ -250,9 +250,9 @@ final class SessionTable {
         } else if (mayHaveSpoken(session) || absence(now, SystemClock.NANOS.getAsLong()) > 0) {
             wheel.set(session.term, now + BEHIND_NANOS);
         } else {
-            LOG.log(Level.DEBUG, "session {0} gave no sign of life for {1}; it ends", session.id, options.sessionTerm());
+            LOG.log(Level.DEBUG, "session {0} sent no heartbeat for {1}; it ends", session.id, options.sessionTerm());
             session.partition.activity.sessionFellSilent();
-            end(session, "the session gave no sign of life for " + options.sessionTerm());
+            end(session, "the session sent no heartbeat for " + options.sessionTerm());
             if (session.connection != null) {
                 // Who is silent takes no answers either, and the connection would keep its place until they are out.
                 session.connection.fail();

@@ -286,7 +286,7 @@ public final class FrameRequester {
             return WorkCompletionStatus.SUCCESS;
         }
         if (Integer.compareUnsigned(sequence - answeredSequence, nextSequence - answeredSequence) >= 0) {
-            throw new ProtocolViolation("an answer to request " + sequence + ", which is not on the way");
+            throw new ProtocolViolation("an answer to request " + sequence + ", which is not in flight");
         }
         acknowledgeBefore(sequence);
         switch (type) {

@@ -133,7 +133,7 @@ public final class FrameResponder {
         int bytes = (int) length;
         int at = output.reserve(bytes);
         if (at < 0) {
-            throw new ProtocolViolation("more READs on the way than the window allows");
+            throw new ProtocolViolation("more READs in flight than the window allows");
         }
         WorkCompletionStatus status = own.responder().read(address, key, bytes, NativeMemory.ALL, output.payloadAddress(at));
         if (status == WorkCompletionStatus.SUCCESS) {
@@ -153,7 +153,7 @@ public final class FrameResponder {
         }
         int at = output.reserve((int) room);
         if (at < 0) {
-            throw new ProtocolViolation("more READs on the way than the window allows");
+            throw new ProtocolViolation("more READs in flight than the window allows");
         }
         NativeMemory.copyOut(payloadAddress, wanted, count * Frame.GATHER_BYTES / Long.BYTES);
         touch(count);
@@ -273,7 +273,7 @@ public final class FrameResponder {
 
     private void answer(int type, int sequence, int status, long value) throws ProtocolViolation {
         if (!output.put(type, sequence, status, value)) {
-            throw new ProtocolViolation("more atomics on the way than the window allows");
+            throw new ProtocolViolation("more atomics in flight than the window allows");
         }
         // Each answer says that everything before it is done.
         owesAcknowledgement = false;

@@ -113,7 +113,7 @@ public record Hello(int kind, int links, int patienceMillis, QueuePairAddress so
         while (have < length) {
             long millis = (deadlineNanos - NicClock.nanos()) / 1_000_000;
             if (millis <= 0) {
-                throw new SocketTimeoutException("no answer in time");
+                throw new SocketTimeoutException("no response in time");
             }
             channel.socket().setSoTimeout((int) Math.min(millis, Integer.MAX_VALUE));
             int read = channel.socket().getInputStream().read(bytes, have, length - have);

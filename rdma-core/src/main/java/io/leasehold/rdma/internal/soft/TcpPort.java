@@ -81,7 +81,7 @@ final class TcpPort {
 
     private void admit(SocketChannel channel) {
         if (!lobby.enter(channel)) {
-            LOG.log(System.Logger.Level.WARNING, "dropping a connection: {0} others wait for an answer", PENDING_MAX);
+            LOG.log(System.Logger.Level.WARNING, "dropping a connection: {0} others wait for a response", PENDING_MAX);
             closeQuietly(channel);
             return;
         }

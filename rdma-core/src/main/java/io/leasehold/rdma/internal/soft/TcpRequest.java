@@ -42,7 +42,7 @@ final class TcpRequest implements StreamRequest, PendingConnection {
         device.addRequest(request);
         // It may run before it is known here; then there is nothing to cancel.
         request.expiry = device.timer().after(patienceNanos,
-                () -> request.refuse(RdmaError.TIMEOUT, "the listener did not answer in time"));
+                () -> request.refuse(RdmaError.TIMEOUT, "the listener did not respond in time"));
         return request;
     }
 
@@ -74,7 +74,7 @@ final class TcpRequest implements StreamRequest, PendingConnection {
         if (!take()) {
             acceptor.stopConnecting(this);
             throw new RdmaException(RdmaError.INVALID_STATE,
-                    "accept: the request of " + remote() + " was answered already, or not within its patience");
+                    "accept: the request of " + remote() + " was answered already, or not in time");
         }
         byte[] opening = Answer.accepting(device.id(), acceptor.number(), connection.link(), answerData).encode();
         RemoteWire wire;
@@ -97,7 +97,7 @@ final class TcpRequest implements StreamRequest, PendingConnection {
     public ByteStream acceptStream() {
         if (!take()) {
             throw new RdmaException(RdmaError.INVALID_STATE,
-                    "accept: the request of " + remote() + " was answered already, or not within its patience");
+                    "accept: the request of " + remote() + " was answered already, or not in time");
         }
         try {
             // The answer fits the empty send buffer of a new connection.

@@ -626,7 +626,7 @@ final class TcpWire implements RemoteWire {
     private void checkClock() throws IOException {
         long now = nowNanos;
         if (now - heardNanos > silenceNanos) {
-            throw new IOException("no sign of life for " + (now - heardNanos) / 1_000_000 + " ms");
+            throw new IOException("no heartbeat for " + (now - heardNanos) / 1_000_000 + " ms");
         }
         own.sendLock().lock();
         try {

@@ -127,7 +127,7 @@ final class Connections {
                 device.threads().startVirtual("leasehold-verbs-exchange", () -> serve(socket));
                 served = true;
             } else {
-                device.dropped(socket, new ExchangeException(PENDING_MAX + " others wait for an answer"));
+                device.dropped(socket, new ExchangeException(PENDING_MAX + " others wait for a response"));
             }
         } finally {
             if (!served) {

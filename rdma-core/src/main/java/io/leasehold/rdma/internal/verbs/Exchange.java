@@ -159,7 +159,7 @@ final class Exchange implements AutoCloseable {
         for (int at = 0; at < length;) {
             int left = deadlineNanos == Long.MAX_VALUE ? 0 : NicClock.millisUntil(deadlineNanos);
             if (left == 0 && deadlineNanos != Long.MAX_VALUE) {
-                throw new SocketTimeoutException("no answer in time");
+                throw new SocketTimeoutException("no response in time");
             }
             socket.setSoTimeout(left);
             int count = in.read(bytes, at, length - at);

@@ -173,7 +173,7 @@ final class IncomingRequest implements ConnectionRequest, PendingConnection {
         } finally {
             lock.unlock();
         }
-        rejectUnanswered("nobody answered in time");
+        rejectUnanswered("nobody responded in time");
         return false;
     }
 

@@ -219,7 +219,7 @@ public final class QueueTail {
 
         /// Asks until there is an answer, as long as the segment at the cursor is there.
         private boolean findOut(Access access, OutcomeUnknownException lost, BooleanSupplier question) {
-            RetryBudget attempts = timeout.budget(memory, "finding out about lost answers");
+            RetryBudget attempts = timeout.budget(memory, "finding out about lost responses");
             while (true) {
                 try {
                     access.restart();

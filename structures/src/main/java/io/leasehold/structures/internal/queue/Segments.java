@@ -250,7 +250,7 @@ public final class Segments {
         try {
             access.execute();
         } catch (OutcomeUnknownException e) {
-            throw new StaleAccess("an answer was lost", e);
+            throw new StaleAccess("a response was lost", e);
         }
     }
 

@@ -92,7 +92,7 @@ final class Taking<E> {
             }
             seen = postAgain(access, start, end, lost);
             if (seen == null) {
-                throw new StaleAccess("an answer was lost, and another consumer was quicker", e);
+                throw new StaleAccess("a response was lost, and another consumer was quicker", e);
             }
         }
         settle(access);

@@ -335,9 +335,9 @@ public final class ControlChannel {
         }
         boolean waited = places.withdraw(call);
         call.abandoned = !waited;
-        String message = state.node() + ": " + call.operation() + ": no answer after " + call.elapsedNanos() / 1_000_000 + " ms";
+        String message = state.node() + ": " + call.operation() + ": no response after " + call.elapsedNanos() / 1_000_000 + " ms";
         call.end(call.isInDoubt()
-                ? OutcomeUnknownException.of(message + "; it was sent, and the node may have done it or do it yet: look before"
+                ? OutcomeUnknownException.of(message + "; it was sent, and the node may have done it or do it yet: check before"
                         + " trying again, or raise requestTimeout", null)
                 : NodeUnavailableException.of(message + (waited ? ", it waited to be sent" : "")
                         + "; the node is busy or gone: try again, or raise requestTimeout", null),
@@ -348,7 +348,7 @@ public final class ControlChannel {
     private RuntimeException ended(ControlCall call) {
         RuntimeException end = state.exception(call.operation());
         return call.isInDoubt() ? OutcomeUnknownException.of(state.node() + ": " + call.operation() + ": it was sent, and the node may"
-                + " have done it, but the session ended before the answer came: " + end.getMessage(), end) : end;
+                + " have done it, but the session ended before the response came: " + end.getMessage(), end) : end;
     }
 
     /// Ends all calls with what `state` says, and closes the queue pair.

@@ -81,6 +81,12 @@ public final class SessionState {
         return now != null && now.why == End.UNREACHABLE;
     }
 
+    /// Why the session has ended, without the advice to connect another.
+    public String cause() {
+        Ending now = ending.get();
+        return node + ": " + (now == null ? "it is open" : now.detail);
+    }
+
     /// Does nothing while the session is open.
     public void requireOpen(String operation) {
         if (ending.get() != null) {
@@ -98,7 +104,7 @@ public final class SessionState {
             case CLOSED -> new IllegalStateException("session is closed; " + operation + " at " + node + " was not carried out");
             case ENDED -> LeaseExpiredException.of(
                     node + ": " + operation + ": the session has ended (" + now.detail + "); connect a new one", now.cause);
-            case UNREACHABLE -> NodeUnavailableException.of(node + ": " + operation + ": the session gave the node up ("
+            case UNREACHABLE -> NodeUnavailableException.of(node + ": " + operation + ": the session has lost its node ("
                     + now.detail + "); connect a new one", now.cause);
             case IDLE -> NodeUnavailableException.of(node + ": " + operation + " was not carried out, because the idle connection has"
                     + " been closed; try again", null);
@@ -109,7 +115,7 @@ public final class SessionState {
     public RuntimeException exception(String operation, Failed failed, long elapsedNanos) {
         String message = node + ": " + operation + " failed after " + elapsedNanos / 1_000 + " µs: " + failed.detail();
         return switch (failed.reason()) {
-            case CONFLICT -> LeaseConflictException.of(message + "; try again, or with more patience", null);
+            case CONFLICT -> LeaseConflictException.of(message + "; try again, or allow a longer wait", null);
             case OUT_OF_WINDOWS, OUT_OF_WORDS, OUT_OF_MEMORY, OUT_OF_SESSIONS ->
                 CapacityException.of(message + "; free something, or start the node with higher limits");
             case OUT_OF_BOUNDS -> OutOfBoundsException.of(message, null);

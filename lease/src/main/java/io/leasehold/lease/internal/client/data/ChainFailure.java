@@ -24,7 +24,7 @@ public final class ChainFailure {
         }
         String why = chain.errorStatus == WorkCompletionStatus.REM_ACCESS_ERR && chain.mayBePartial(doubtful)
                 ? ": it was refused, but a write of this length travels in pieces; some"
-                : ": the connection broke before the answer came; it";
+                : ": the connection broke before the response came; it";
         String what = describe(chain, doubtful) + why + " may have been carried out: read before trying again";
         if (chain.fault == Fault.IN_DOUBT) {
             return OutcomeUnknownException.of(what + " (" + chain.status + ")", null);
@@ -52,7 +52,7 @@ public final class ChainFailure {
     public RuntimeException unanswered(WorkChain chain, long timeoutNanos) {
         // Whoever delivers completions may be moving it on.
         int position = Math.min(chain.from, chain.size() - 1);
-        String message = describe(chain, position) + ": no answer after " + timeoutNanos / 1_000_000 + " ms";
+        String message = describe(chain, position) + ": no response after " + timeoutNanos / 1_000_000 + " ms";
         // From the first on: nobody can ask any more what became of those that were carried out.
         for (int i = 0; i < chain.size(); i++) {
             if (chain.kind(i) != Kind.READ) {

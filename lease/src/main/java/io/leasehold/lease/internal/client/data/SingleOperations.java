@@ -209,7 +209,7 @@ public final class SingleOperations {
         }
         if (chain == null) {
             state.requireOpen("operation");
-            throw NodeUnavailableException.of(state.node() + ": all " + pool.length + " operations of the session were on the way for "
+            throw NodeUnavailableException.of(state.node() + ": all " + pool.length + " operations of the session were in flight for "
                     + timeoutNanos / 1_000_000 + " ms; the node is slow, or the session needs a larger depth", null);
         }
         return chain;

@@ -132,7 +132,7 @@ public final class SessionCore {
         notices = new HeapNotices(control, this::deadline);
         recovery = new Recovery(this, connector, control, path, state, options.spareQueuePairs() + 1, timeoutNanos);
         control.onEvents(this::mend,
-                () -> end(End.ENDED, "the node does not know it any more: it gave no sign of life for its term", null),
+                () -> end(End.ENDED, "the node does not know it any more: it sent no heartbeat for its term", null),
                 departures::giveBack);
     }
 

@@ -122,7 +122,7 @@ public final class SessionLife {
             }
         } catch (RdmaException | NodeUnavailableException e) {
             if (!isClosed()) {
-                core.end(End.UNREACHABLE, "the control connection broke, and could not be connected anew: " + e.getMessage(), e);
+                core.end(End.UNREACHABLE, "the control connection broke, and could not be reconnected: " + e.getMessage(), e);
             }
         } catch (RuntimeException e) {
             core.end(End.ENDED, "the node refused to go on with it: " + e.getMessage(), e);
@@ -188,9 +188,10 @@ public final class SessionLife {
             }
             SessionState ended = latest.current().state();
             if (!Uninterruptibles.awaitUninterruptibly(wantSuccessor(), Duration.ofNanos(deadlineNanos - SystemClock.NANOS.getAsLong()))) {
-                RuntimeException cause = Objects.requireNonNullElseGet(lastFailure, () -> ended.exception("reconnecting"));
+                RuntimeException failure = lastFailure;
                 throw NodeUnavailableException.of("node " + first().node() + " is not connected, and the client keeps trying: "
-                        + cause.getMessage(), cause);
+                        + (failure != null ? failure.getMessage() : ended.cause()),
+                        failure != null ? failure : ended.exception("reconnecting"));
             }
         }
         return latest.current();

@@ -190,8 +190,8 @@ public final class SpreadMemory implements HeapMemory {
 
     private void requireEpoch(int node, long listed, long epoch) {
         if (listed != 0 && listed != epoch) {
-            String loss = "what '" + heap.name() + "' had on node " + node + " was lost when the node was started anew: go on "
-                    + "without it, or destroy the structure and make it anew";
+            String loss = "what '" + heap.name() + "' had on node " + node + " was lost when the node was restarted: go on "
+                    + "without it, or destroy the structure and create it again";
             lost.set(node, loss);
             throw NodeRestartedException.of(loss);
         }

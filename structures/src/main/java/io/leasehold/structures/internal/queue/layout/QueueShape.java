@@ -71,7 +71,7 @@ public record QueueShape(int capacity, int slots, DeliveryMode delivery, long vi
         if (nameBytes < 1 || nameBytes > CodecName.BYTES_MAX || capacity < 1 || slots < 2 || slots > SegmentLayout.SLOTS_MAX
                 || mode == null) {
             throw new IllegalArgumentException("the root of queue '" + queue + "' is damaged: capacity " + capacity + ", " + slots
-                    + " slots, delivery " + delivery + ", a codec name of " + nameBytes + " bytes; destroy the queue and make it anew");
+                    + " slots, delivery " + delivery + ", a codec name of " + nameBytes + " bytes; destroy the queue and create it again");
         }
         byte[] name = new byte[nameBytes];
         MemorySegment.copy(root, ValueLayout.JAVA_BYTE, CODEC_AT + 1, name, 0, nameBytes);
