@@ -244,7 +244,7 @@
         <!-- The long tier keeps G1, and verifies the bytecode. -->
         <test.jvm.flags>-XX:+UseSerialGC -XX:ReservedCodeCacheSize=240m -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</test.jvm.flags>
         <!-- At small counts most of the time goes into timeouts and lease terms, so two JVMs leave the cores idle. -->
-        <test.forks.alone>4</test.forks.alone>
+        <test.forks.alone>3</test.forks.alone>
         <test.excluded.tag>long</test.excluded.tag>
         <test.is.quick>true</test.is.quick>
         <!-- Each test starts nodes of its own, whose memory glibc would otherwise unmap and fault in again. -->
