@@ -41,6 +41,7 @@ final class NodeView implements AutoCloseable {
 
     /// Without a majority the list takes its whole timeout, just when an operator needs the rest of the page.
     private static final Duration LIST_WAIT = Duration.ofSeconds(4);
+    private static final Duration LIST_AGE_MAX = Duration.ofMinutes(1);
     private static final Duration FRESH = Duration.ofSeconds(1);
     private static final Duration SAMPLE_INTERVAL = Duration.ofSeconds(5);
     private static final int SAMPLES = 720;
@@ -62,6 +63,7 @@ final class NodeView implements AutoCloseable {
     private final EvictingQueue<Sample> history = EvictingQueue.create(SAMPLES);
     /// The list that no page has shown yet. Guarded by the memoizer of `structures`.
     private @Nullable CompletableFuture<Result<Sized>> listing;
+    private Instant lastAwaited = Instant.EPOCH;
 
     /// @param failure empty if there is none
     record Result<T>(List<T> items, String failure) {
@@ -132,6 +134,10 @@ final class NodeView implements AutoCloseable {
     }
 
     private Result<Sized> awaitList() {
+        if (listing != null && listing.isDone() && lastAwaited.plus(LIST_AGE_MAX).isBefore(clock.instant())) {
+            listing = null;
+        }
+        lastAwaited = clock.instant();
         CompletableFuture<Result<Sized>> asked = listing != null ? listing : CompletableFuture.supplyAsync(
                 () -> Result.of(() -> Sized.of(client, client.list().stream().limit(STRUCTURES_MAX).toList())), Thread::startVirtualThread);
         listing = null;
