@@ -13,6 +13,7 @@ work=$(mktemp -d)
 node=
 trap 'if [[ -n "$node" ]]; then kill "$node"; fi; rm -rf "$work"' EXIT
 cd "$work"
+export LEASEHOLD_CACHE_DIR=$work/cache
 
 step() { printf 'adoption: %s\n' "$*"; }
 fail() { step "FAILED: $*" >&2 && exit 1; }
@@ -56,7 +57,7 @@ ln -s "$home/bin/leasehold" leasehold
 step "the archive runs the demo and a node"
 expect '^leasehold [0-9]' ./leasehold --version
 expect 'Every count equals' ./leasehold demo
-coproc NODE { exec ./leasehold node --settings "$home/conf/node.conf" --memory 256m --port 0 --http 0; }
+coproc NODE { exec ./leasehold node --settings "$home/conf/node.conf" --memory 256m --port 0 --http 0 --data "$work/data"; }
 node=$NODE_PID
 read -r -t 120 -u "${NODE[0]}" line
 [[ "$line" =~ soft:(127.0.0.1:[0-9]+) ]] || fail "the node said: $line"
@@ -64,7 +65,7 @@ address=${BASH_REMATCH[1]}
 ./leasehold put --node "$address" greetings hello wörld
 expect '^wörld$' ./leasehold get --node "$address" greetings hello
 
-step "a new project shares a map of records with a second process"
+step "a new project shares a map of records, a cache and a replicated lock with a second process"
 mkdir -p shop/src/main/java/shop
 mv Shop.java shop/src/main/java/shop
 mv module-info.java shop/src/main/java
@@ -89,6 +90,17 @@ path=shop/target/classes:$(<shop/libraries)
 expect 'ann=Order\[item=tea' "$jdk/bin/java" --enable-native-access=ALL-UNNAMED -cp "$path" shop.Shop "$address" ann
 expect 'ann=Order\[item=tea' "$jdk/bin/java" --enable-native-access=io.leasehold.rdma -p "$path" -m shop/shop.Shop "$address" bob
 expect '^size: 2$' ./leasehold info --node "$address" orders
+expect '^250$' ./leasehold get --node "$address" prices tea
+
+step "the launcher makes its AOT caches, and a command runs from one"
+deadline=$((SECONDS + 600))
+for kind in commands node; do
+  until compgen -G "$work/cache/$kind-*.aot" >/dev/null; do
+    ((SECONDS < deadline)) || fail "no AOT cache for $kind: $(cat "$work/cache/$kind"-*.work/log)"
+    sleep 1
+  done
+done
+expect '^wörld$' ./leasehold get --node "$address" greetings hello
 
 step "SIGTERM stops the node"
 kill -TERM "$node"
