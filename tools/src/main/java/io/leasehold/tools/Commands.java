@@ -43,7 +43,7 @@ final class Commands {
     }
 
     private static void prepareHelp(CommandLine line, String version) {
-        line.getCommandSpec().version(version).usageMessage().abbreviateSynopsis(true).autoWidth(true);
+        line.getCommandSpec().version(version).usageMessage().abbreviateSynopsis(true).sortOptions(false).autoWidth(true);
         line.getSubcommands().values().forEach(command -> prepareHelp(command, version));
     }
 

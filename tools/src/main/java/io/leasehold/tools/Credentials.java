@@ -14,23 +14,28 @@ import picocli.CommandLine.Option;
 final class Credentials {
     private static final String TOKEN_VARIABLE = "LEASEHOLD_TOKEN";
 
-    @Option(names = "--tls", description = "connect with TLS; each of the next four options implies it")
+    @Option(names = "--tls", order = Nodes.HELP_ORDER,
+            description = "connect with TLS; each of the next four options implies it")
     private boolean isWanted;
 
-    @Option(names = "--tls-ca", paramLabel = "FILE", description = "the authorities of the nodes' certificates (default: the JDK's)")
+    @Option(names = "--tls-ca", paramLabel = "FILE", order = Nodes.HELP_ORDER,
+            description = "the authorities of the nodes' certificates (default: the JDK's)")
     private @Nullable Path authorities;
 
-    @Option(names = "--tls-cert", paramLabel = "FILE", description = "the client's certificate chain")
+    @Option(names = "--tls-cert", paramLabel = "FILE", order = Nodes.HELP_ORDER,
+            description = "the client's certificate chain")
     private @Nullable Path chain;
 
-    @Option(names = "--tls-key", paramLabel = "FILE", description = "its private key (default: the same file)")
+    @Option(names = "--tls-key", paramLabel = "FILE", order = Nodes.HELP_ORDER,
+            description = "its private key (default: the same file)")
     private @Nullable Path key;
 
-    @Option(names = "--token-file", paramLabel = "FILE", description = "holds the client's token (default with TLS: $" + TOKEN_VARIABLE
-            + ")")
+    @Option(names = "--token-file", paramLabel = "FILE", order = Nodes.HELP_ORDER,
+            description = "holds the client's token (default with TLS: $" + TOKEN_VARIABLE + ")")
     private @Nullable Path tokenFile;
 
-    @Option(names = "--principal", paramLabel = "NAME", description = "who the client is, at a node that does not authenticate")
+    @Option(names = "--principal", paramLabel = "NAME", order = Nodes.HELP_ORDER,
+            description = "who the client is, at a node that does not authenticate")
     private @Nullable String principal;
 
     Tls tls() {

@@ -32,6 +32,9 @@ import picocli.CommandLine.Spec;
 
 /// Which nodes to watch, as options of a command.
 final class Nodes {
+    /// The help lists these options after the command's own.
+    static final int HELP_ORDER = 1;
+
     private static final Duration RENDEZVOUS_TIMEOUT = Duration.ofSeconds(5);
     private static final int NODES_MAX = 1024;
     private static final String VARIABLE = "LEASEHOLD_NODES";
@@ -39,29 +42,29 @@ final class Nodes {
     private static final String LOCAL_NODE = "127.0.0.1:" + PORT;
     private static final Pattern WITHOUT_PORT = Pattern.compile("[^:/]+|\\[.*]");
 
-    @Option(names = "--node", paramLabel = "ADDRESS", split = ",",
+    @Option(names = "--node", paramLabel = "ADDRESS", split = ",", order = HELP_ORDER,
             description = "HOST[:PORT] of a node; may be a list, or given several times (default: $" + VARIABLE + ", or else " + LOCAL_NODE
                     + ")")
     private List<String> given = new ArrayList<>();
 
-    @Option(names = "--conf", paramLabel = "FILE",
+    @Option(names = "--conf", paramLabel = "FILE", order = HELP_ORDER,
             description = "the nodes that a cluster.conf lists, or that registered with the memcached of a memcached.conf")
     private @Nullable Path conf;
 
-    @Option(names = "--cluster", paramLabel = "ID", description = "the name of the cluster in that memcached (default: ${DEFAULT-VALUE})",
-            defaultValue = "leasehold")
+    @Option(names = "--cluster", paramLabel = "ID", order = HELP_ORDER,
+            description = "the name of the cluster in that memcached (default: ${DEFAULT-VALUE})", defaultValue = "leasehold")
     private String cluster = "";
 
-    @Option(names = "--numbers", paramLabel = "N",
+    @Option(names = "--numbers", paramLabel = "N", order = HELP_ORDER,
             description = "searches it for node numbers below N, up to " + NODES_MAX + " (default: ${DEFAULT-VALUE})",
             defaultValue = "64")
     private int numbers;
 
-    @Option(names = "--device", paramLabel = "DEVICE",
+    @Option(names = "--device", paramLabel = "DEVICE", order = HELP_ORDER,
             description = "soft, verbs or verbs:NAME, to connect through (default: what the node has)", defaultValue = "")
     private String device = "";
 
-    @Option(names = "--timeout", paramLabel = "SECONDS",
+    @Option(names = "--timeout", paramLabel = "SECONDS", order = HELP_ORDER,
             description = "how long a node may take to respond, 1 to 600 (default: ${DEFAULT-VALUE})", defaultValue = "3")
     private int timeoutSeconds;
 
