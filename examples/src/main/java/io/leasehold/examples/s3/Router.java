@@ -47,8 +47,9 @@ final class Router {
         List<String> none = List.of();
         List<String> reading = Stream.concat(Stream.of("partNumber"), Metadata.STANDARD.stream().map(name -> "response-" + name)).toList();
         routes = List.of(
-                new Route("GET", Target.SERVICE, "", none, (_, _) -> buckets.listBuckets()),
-                new Route("PUT", Target.BUCKET, "", none, (request, _) -> buckets.create(request)),
+                new Route("GET", Target.SERVICE, "", List.of("max-buckets", "continuation-token", "prefix", "bucket-region"),
+                        (request, _) -> buckets.listBuckets(request)),
+                new Route("PUT", Target.BUCKET, "", none, (request, payload) -> buckets.create(request, payload.signedRegion())),
                 new Route("HEAD", Target.BUCKET, "", none, (request, _) -> buckets.head(request)),
                 new Route("DELETE", Target.BUCKET, "", none, (request, _) -> buckets.delete(request)),
                 new Route("GET", Target.BUCKET, "location", none, (request, _) -> buckets.emptySetting(request, "LocationConstraint")),

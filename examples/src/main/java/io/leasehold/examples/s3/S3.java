@@ -131,7 +131,7 @@ public final class S3 implements Callable<Integer> {
         ObjectStore store = ObjectStore.open(client, name, replicas, uploadTimeout, InstantSource.system(), UUID::randomUUID);
         try {
             return S3Server.start(new InetSocketAddress(host, port), store, signatures, Comparators.min(RECLAIM_INTERVAL, uploadTimeout),
-                    System::nanoTime);
+                    System::nanoTime, UUID::randomUUID);
         } catch (IOException e) {
             throw new IOException("cannot listen at " + host + ":" + port + ": " + e.getMessage() + "; see --host and --port", e);
         }

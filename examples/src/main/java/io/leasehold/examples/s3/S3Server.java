@@ -22,9 +22,11 @@ import java.net.InetSocketAddress;
 import java.net.URI;
 import java.time.Duration;
 import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /// Serves a store over HTTP, with a virtual thread for each request, and reclaims its garbage in the background. Thread-safe.
 final class S3Server implements AutoCloseable {
@@ -43,29 +45,32 @@ final class S3Server implements AutoCloseable {
     private static final int RECLAIM_PAUSE_FACTOR = 20;
     /// The JDK keeps a buffer of twice the longest write for each connection.
     private static final int WRITE_BYTES = 16 << 10;
+    private static final String REQUEST_ID = "x-amz-request-id";
 
     private final HttpServer http;
     private final Router router;
     private final SignatureV4 signatures;
     private final Stalls stalls;
+    private final Supplier<UUID> requestIds;
     private final Semaphore admissions = new Semaphore(REQUESTS_MAX, true);
     private final CountDownLatch closed = new CountDownLatch(1);
 
-    private S3Server(HttpServer http, Router router, SignatureV4 signatures, Stalls stalls) {
+    private S3Server(HttpServer http, Router router, SignatureV4 signatures, Stalls stalls, Supplier<UUID> requestIds) {
         this.http = http;
         this.router = router;
         this.signatures = signatures;
         this.stalls = stalls;
+        this.requestIds = requestIds;
     }
 
     /// Listens at `address`.
     static S3Server start(InetSocketAddress address, ObjectStore store, SignatureV4 signatures, Duration reclaimInterval,
-            LongSupplier nanos) throws IOException {
+            LongSupplier nanos, Supplier<UUID> requestIds) throws IOException {
         // The JDK reads these once. Without TCP_NODELAY, the end of a response waits 40 ms for the client's delayed acknowledgement.
         Map.of("sun.net.httpserver.nodelay", "true", "sun.net.httpserver.maxReqHeaderSize", "32768",
                 "jdk.httpserver.maxConnections", String.valueOf(CONNECTIONS_MAX)).forEach(System.getProperties()::putIfAbsent);
         S3Server server = new S3Server(HttpServer.create(address, CONNECTIONS_MAX), new Router(store), signatures,
-                new Stalls(STALL_TIMEOUT, nanos));
+                new Stalls(STALL_TIMEOUT, nanos), requestIds);
         server.http.setExecutor(exchange -> Thread.ofVirtual().name("s3-request").start(() -> server.receive(exchange)));
         server.http.createContext("/", server::handle);
         server.http.start();
@@ -101,6 +106,8 @@ final class S3Server implements AutoCloseable {
         stalls.end();
         InputStream body = stalls.watched(exchange.getRequestBody());
         URI uri = exchange.getRequestURI();
+        String requestId = requestIds.get().toString();
+        exchange.getResponseHeaders().set(REQUEST_ID, requestId);
         try {
             Request signed = Request.parse(exchange.getRequestMethod(), uri.getRawPath(), uri.getRawQuery(), exchange.getRequestHeaders());
             Signature signature = signatures.verify(signed);
@@ -114,11 +121,12 @@ final class S3Server implements AutoCloseable {
                 admissions.release();
             }
         } catch (RuntimeException | OutOfMemoryError e) {
-            Response error = Response.of(Failures.describe(e), uri.getRawPath());
+            Response error = Response.of(Failures.describe(e).with("RequestId", requestId), uri.getRawPath());
             if (exchange.getResponseCode() != -1) {
                 throw new IOException("the response has begun, so only a broken connection can tell the client", e);
             }
             exchange.getResponseHeaders().clear();
+            exchange.getResponseHeaders().set(REQUEST_ID, requestId);
             if (exchange.getRequestMethod().equals("PUT")) {
                 // A client may stop sending the body when it sees the error.
                 exchange.getResponseHeaders().set("connection", "close");

@@ -27,9 +27,13 @@ import org.w3c.dom.NodeList;
 import org.xml.sax.SAXException;
 
 /// Sends signed requests byte by byte, including those that no real client would. Targets are percent-encoded already.
-record RawClient(int port) {
+record RawClient(int port, String region) {
     static final String ACCESS_KEY = "LEASEHOLDTESTKEY";
     static final String SECRET_KEY = "made/up+secret";
+
+    RawClient(int port) {
+        this(port, "us-east-1");
+    }
 
     @SuppressWarnings("ArrayRecordComponent") // Replies are never compared.
     record Reply(int status, Map<String, String> headers, byte[] body) {
@@ -92,19 +96,22 @@ record RawClient(int port) {
         }
     }
 
-    /// Sends all but the body.
+    /// Sends all but the body, and no length if that is negative.
     Socket begin(String line, long lengthBytes, String... more) throws IOException {
         String time = DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss'Z'").withZone(ZoneOffset.UTC).format(Instant.now());
         Map<String, String> headers = new TreeMap<>(Map.of("host", "127.0.0.1:" + port, "x-amz-date", time, "connection", "close",
                 "x-amz-content-sha256", "UNSIGNED-PAYLOAD", "content-length", String.valueOf(lengthBytes)));
         List.of(more).forEach(header -> headers.put(header.substring(0, header.indexOf(':')), header.substring(header.indexOf(':') + 2)));
+        if (lengthBytes < 0 || headers.containsKey("transfer-encoding")) {
+            headers.remove("content-length");
+        }
         List<String> parts = Splitter.onPattern("[ ?]").splitToList(line + "?");
         String query = Splitter.on('&').omitEmptyStrings().splitToStream(parts.get(2)).map(pair -> pair.contains("=") ? pair : pair + "=")
                 .sorted().collect(Collectors.joining("&"));
         String names = String.join(";", headers.keySet());
         String canonical = String.join("\n", parts.get(0), parts.get(1), query, join(headers, ":", "\n"), names,
                 headers.get("x-amz-content-sha256"));
-        String scope = time.substring(0, 8) + "/us-east-1/s3/aws4_request";
+        String scope = time.substring(0, 8) + "/" + region + "/s3/aws4_request";
         byte[] key = ("AWS4" + SECRET_KEY).getBytes(UTF_8);
         for (String step : Splitter.on('/').split(scope)) {
             key = Hashing.hmacSha256(key).hashString(step, UTF_8).asBytes();

@@ -1,5 +1,6 @@
 package io.leasehold.examples.s3;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
@@ -35,6 +36,7 @@ import org.junit.jupiter.api.Timeout;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class S3ProtocolTest {
     private static final String HELLO_ETAG = "\"5d41402abc4b2a76b9719d911017c592\"";
+    private static final String CHUNKED = "transfer-encoding: chunked";
 
     private final AtomicLong nanos = new AtomicLong();
     private Leasehold nodes;
@@ -48,7 +50,8 @@ final class S3ProtocolTest {
         nodes = Leasehold.builder().embedded(NodeOptions.ofMemory(128 << 20)).connect();
         server = S3Server.start(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                 ObjectStore.open(nodes, "s3", 0, Duration.ofDays(1), InstantSource.system(), UUID::randomUUID),
-                new SignatureV4(RawClient.ACCESS_KEY, RawClient.SECRET_KEY, InstantSource.system()), Duration.ofMillis(200), nanos::get);
+                new SignatureV4(RawClient.ACCESS_KEY, RawClient.SECRET_KEY, InstantSource.system()), Duration.ofMillis(200), nanos::get,
+                UUID::randomUUID);
         client = new RawClient(server.address().getPort());
     }
 
@@ -67,8 +70,8 @@ final class S3ProtocolTest {
 
     @Test
     void bucketsComeAndGo() {
-        assertThat(client.send("PUT /No_Bucket").outcome()).isEqualTo("400 InvalidBucketName");
-        assertThat(send("PUT ").outcome()).isEqualTo("409 BucketAlreadyOwnedByYou");
+        assertThat(send("PUT ").outcome()).isEqualTo("200");
+        assertThat(new RawClient(client.port(), "eu-west-1").send("PUT " + bucket).outcome()).isEqualTo("409 BucketAlreadyOwnedByYou");
         assertThat(send("GET ?location").one("LocationConstraint")).isEmpty();
         assertThat(send("DELETE ").outcome()).isEqualTo("409 BucketNotEmpty");
         assertThat(send("DELETE /k").outcome()).isEqualTo("204");
@@ -76,6 +79,78 @@ final class S3ProtocolTest {
         assertThat(send("DELETE ").outcome()).isEqualTo("204");
         assertThat(send("HEAD ").outcome()).isEqualTo("404");
         assertThat(send("PUT /k", new byte[4 << 20]).outcome()).isEqualTo("404 NoSuchBucket");
+    }
+
+    @Test
+    void aNewBucketNeedsANameThatS3Allows() {
+        for (String name : List.of("No_Bucket", "ab", "a".repeat(64), "-ab", "ab.", "a..b", "a.-b", "a-.b", "10.0.0.1", "xn--a", "sthree-a",
+                "amzn-s3-demo-a", "a-s3alias", "a--ol-s3", "a.mrap", "a--x-s3", "a--table-s3")) {
+            assertThat(client.send("PUT /" + name).outcome()).as(name).isEqualTo("400 InvalidBucketName");
+        }
+        for (String name : List.of("a.b", "a--b", "a".repeat(63), "10.0.1", "10.0.0.1a", "a-xn--b")) {
+            assertThat(client.send("PUT /" + name).outcome()).as(name).isEqualTo("200");
+        }
+    }
+
+    @Test
+    void theListOfBucketsPages() {
+        List.of("page-a", "page-b", "page-c", "pages").forEach(name -> client.send("PUT /" + name));
+        Reply first = client.send("GET /?prefix=page-&max-buckets=2&continuation-token=");
+        assertThat(first.all("Name")).containsExactly("page-a", "page-b");
+        assertThat(first.one("Prefix")).isEqualTo("page-");
+        client.send("DELETE /page-b");
+        Reply last = client.send("GET /?prefix=page-&max-buckets=1&continuation-token=" + first.one("ContinuationToken"));
+        assertThat(last.all("Name")).containsExactly("page-c");
+        assertThat(last.all("ContinuationToken")).isEmpty();
+        assertThat(client.send("GET /?bucket-region=us-east-1").all("BucketRegion")).containsOnly("us-east-1");
+        assertThat(client.send("GET /?bucket-region=eu-west-1").one("Buckets")).isEmpty();
+        for (String query : List.of("max-buckets=0", "max-buckets=10001", "max-buckets=x", "continuation-token=%21")) {
+            assertThat(client.send("GET /?" + query).outcome()).as(query).isEqualTo("400 InvalidArgument");
+        }
+    }
+
+    @Test
+    void eachResponseHasItsOwnRequestId() {
+        List<Reply> errors = List.of(send("GET /none"), send("GET /%FF"), send("GET ?acl"), send("PUT /k", "", "authorization: none"));
+        errors.forEach(error -> assertThat(error.all("RequestId")).containsExactly(error.headers().get("x-amz-request-id")));
+        assertThat(List.of(errors.getFirst(), send("HEAD /none"), send("GET /k"), send("DELETE /k")))
+                .extracting(reply -> reply.headers().get("x-amz-request-id")).doesNotContainNull().doesNotHaveDuplicates();
+    }
+
+    @Test
+    void aListingEchoesEmptyPositions() {
+        assertThat(send("GET ?list-type=2&continuation-token=&start-after=").text())
+                .contains("<ContinuationToken></ContinuationToken>", "<StartAfter></StartAfter>", "<Key>k</Key>");
+        assertThat(send("GET ?list-type=2").text()).doesNotContain("ContinuationToken", "StartAfter");
+    }
+
+    @Test
+    void takesChunkedObjectsPartsAndDocuments() {
+        for (String text : List.of("", "hello", "x".repeat(255 << 10), "y".repeat((255 << 10) + 1))) {
+            assertThat(send("PUT /k", chunked(text), CHUNKED).outcome()).isEqualTo("200");
+            assertThat(send("GET /k").text()).isEqualTo(text);
+        }
+        String upload = "/k?uploadId=" + send("POST /k?uploads").one("UploadId");
+        assertThat(send("PUT " + upload + "&partNumber=1", chunked("hello"), CHUNKED).headers()).containsEntry("etag", HELLO_ETAG);
+        send("POST " + upload, chunked("<CompleteMultipartUpload>" + part(1, HELLO_ETAG) + "</CompleteMultipartUpload>"), CHUNKED);
+        assertThat(send("GET /k").text()).isEqualTo("hello");
+    }
+
+    @Test
+    void aBadChunkedBodyChangesNothing() throws IOException {
+        assertThat(send("PUT /k", chunked("other"), CHUNKED, "x-amz-checksum-crc32: NhCmhg==").outcome()).isEqualTo("400 BadDigest");
+        assertThat(send("POST ?delete", chunked(" ".repeat((2 << 20) + 1)), CHUNKED).outcome()).isEqualTo("400 MaxMessageLengthExceeded");
+        try (Socket unframed = client.begin("PUT " + bucket + "/k", -1)) {
+            assertThat(Reply.read(unframed.getInputStream()).outcome()).isEqualTo("411 MissingContentLength");
+        }
+        for (String beginning : List.of("5\r\not", "5\r\nother\r\n")) {
+            try (Socket cut = client.begin("PUT " + bucket + "/k", -1, CHUNKED)) {
+                cut.getOutputStream().write(beginning.getBytes(UTF_8));
+                cut.shutdownOutput();
+                assertThat(cut.getInputStream().read()).isEqualTo(-1);
+            }
+        }
+        assertThat(send("GET /k").text()).isEqualTo("hello");
     }
 
     @Test
@@ -290,6 +365,10 @@ final class S3ProtocolTest {
 
     private Reply complete(String upload, String parts) {
         return send("POST " + upload, "<CompleteMultipartUpload>" + parts + "</CompleteMultipartUpload>");
+    }
+
+    private static String chunked(String text) {
+        return (text.isEmpty() ? "" : Integer.toHexString(text.length()) + "\r\n" + text + "\r\n") + "0\r\n\r\n";
     }
 
     private static String part(int number, String etag) {

@@ -38,6 +38,11 @@ public final class Payload {
         this.in = in;
     }
 
+    /// The region for which the client has signed the request.
+    public String signedRegion() {
+        return signature.region();
+    }
+
     /// The body as the bytes of an object or a part.
     public Source source() {
         return open(true);
@@ -48,13 +53,14 @@ public final class Payload {
     /// @param hasChecksums false if the headers `x-amz-checksum-` describe something else, as when they complete an upload
     public byte[] document(boolean hasChecksums) throws IOException {
         Source source = open(hasChecksums);
-        if (source.sizeBytes() > DOCUMENT_BYTES_MAX) {
-            throw ErrorCode.MAX_MESSAGE_LENGTH_EXCEEDED.because("An XML body has at most " + DOCUMENT_BYTES_MAX + " bytes.");
+        if (!source.isSizeStated() || source.sizeBytes() <= DOCUMENT_BYTES_MAX) {
+            byte[] bytes = source.read(new byte[(int) Math.min(source.sizeBytes(), DOCUMENT_BYTES_MAX + 1)], () -> { });
+            if (bytes.length <= DOCUMENT_BYTES_MAX) {
+                source.finish();
+                return bytes;
+            }
         }
-        byte[] bytes = new byte[(int) source.sizeBytes()];
-        source.read(bytes, () -> { });
-        source.finish();
-        return bytes;
+        throw ErrorCode.MAX_MESSAGE_LENGTH_EXCEEDED.because("An XML body has at most " + DOCUMENT_BYTES_MAX + " bytes.");
     }
 
     /// The headers of a response to a stored body: its entity tag, and the checksums that were verified.
@@ -89,8 +95,9 @@ public final class Payload {
                 expectChecksum(name, () -> value);
             }
         });
-        return new Source(in, length(chunked == null ? "content-length" : "x-amz-decoded-content-length"), contentMd5(),
-                () -> checks.forEach(Runnable::run));
+        long sizeBytes = chunked != null ? length("x-amz-decoded-content-length")
+                : "chunked".equalsIgnoreCase(request.header("transfer-encoding")) ? Source.UNSTATED : length("content-length");
+        return new Source(in, sizeBytes, contentMd5(), () -> checks.forEach(Runnable::run));
     }
 
     private long length(String header) {

@@ -20,6 +20,12 @@ public final class S3Exception extends RuntimeException {
         return details;
     }
 
+    /// This error with one more element in its document.
+    public S3Exception with(String element, String text) {
+        return new S3Exception(code, String.valueOf(getMessage()),
+                ImmutableMap.<String, String>builder().putAll(details).put(element, text).buildOrThrow());
+    }
+
     /// Which error it is.
     public ErrorCode code() {
         return code;

@@ -2,6 +2,7 @@ package io.leasehold.examples.s3.protocol;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.common.base.Splitter;
 import com.google.common.hash.HashCode;
 import com.google.common.hash.HashFunction;
 import com.google.common.hash.Hashing;
@@ -25,6 +26,10 @@ public final class Signature {
     /// The SHA-256 of the body that the client has signed, or the word that stands in its place.
     String payloadHash() {
         return payloadHash;
+    }
+
+    String region() {
+        return Splitter.on('/').splitToList(timeAndScope).get(1);
     }
 
     void verifyRequest(HashCode canonicalRequest, String claimed) {

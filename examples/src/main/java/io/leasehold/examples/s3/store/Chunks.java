@@ -34,8 +34,10 @@ final class Chunks {
         for (int position = 0; position < count(source.sizeBytes()); position++) {
             int length = (int) Math.min(CHUNK_BYTES, source.sizeBytes() - (long) position * CHUNK_BYTES);
             buffer = buffer.length == length ? buffer : new byte[length];
-            source.read(buffer, heartbeat);
-            map.set(new Key(blob, position), buffer);
+            byte[] chunk = source.read(buffer, heartbeat);
+            if (chunk.length > 0) {
+                map.set(new Key(blob, position), chunk);
+            }
         }
         return source.finish();
     }

@@ -48,6 +48,10 @@ record Content(String bucket, String key, Map<String, String> headers, boolean i
         return new Content(bucket, key, headers, isMultipart, state, Math.max(deadlineMillis, millis), parts, loose);
     }
 
+    Content withOnly(Part part) {
+        return new Content(bucket, key, headers, isMultipart, state, deadlineMillis, List.of(part), loose);
+    }
+
     Content withLoose(List<Loose> others) {
         return new Content(bucket, key, headers, isMultipart, state, deadlineMillis, parts, others);
     }

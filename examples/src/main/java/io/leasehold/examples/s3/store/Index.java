@@ -65,13 +65,23 @@ final class Index {
         this.ids = ids;
     }
 
+    void requireNoBucket(String bucket) {
+        if (buckets.containsKey(bucket)) {
+            throw bucketExists();
+        }
+    }
+
     void createBucket(String bucket, long nowMillis) {
         if (buckets.size() >= BUCKETS_MAX && !buckets.containsKey(bucket)) {
             throw ErrorCode.TOO_MANY_BUCKETS.because("A store has at most " + BUCKETS_MAX + " buckets.");
         }
         if (buckets.putIfAbsent(bucket, new Root(ids.get(), nowMillis, List.of(new Root.Branch("", Leaf.NONE_ID)))) != null) {
-            throw ErrorCode.BUCKET_ALREADY_OWNED_BY_YOU.because("The bucket exists already.");
+            throw bucketExists();
         }
+    }
+
+    private static S3Exception bucketExists() {
+        return ErrorCode.BUCKET_ALREADY_OWNED_BY_YOU.because("The bucket exists already.");
     }
 
     /// Freezes the leaves first, so that no object can arrive between the check and the removal.

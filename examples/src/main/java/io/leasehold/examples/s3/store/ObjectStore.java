@@ -15,6 +15,7 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.UUID;
 import java.util.function.Supplier;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /// Buckets and objects in remote memory. Operations on one key are linearizable across all servers of a store. Thread-safe.
@@ -22,7 +23,10 @@ import java.util.regex.Pattern;
 /// A method throws [S3Exception] to refuse a request, and passes on the `LeaseException` of a map, whose effect says whether the request
 /// may have changed an object.
 public final class ObjectStore {
-    private static final Pattern BUCKET_NAME = Pattern.compile("(?!.*\\.\\.)[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]");
+    private static final Pattern BUCKET_NAME = Pattern.compile("(?!.*(\\.[.-]|-\\.))[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]");
+    private static final Pattern RESERVED_IN_NAME =
+            Pattern.compile("^\\d{1,3}(\\.\\d{1,3}){3}$|^(xn--|sthree-|amzn-s3-demo-)|(-s3alias|--ol-s3|--x-s3|--table-s3|\\.mrap)$");
+    private static final int BUCKET_NAME_CHARS_MAX = 63;
     private static final int READ_ATTEMPTS_MAX = 16;
 
     private final Index index;
@@ -67,10 +71,19 @@ public final class ObjectStore {
         return uploads;
     }
 
-    /// Creates a bucket that does not exist.
+    /// Creates a bucket that does not exist. Only a new name is checked, since earlier releases allowed more.
     public void createBucket(String bucket) {
+        if (bucket.length() <= BUCKET_NAME_CHARS_MAX) {
+            index.requireNoBucket(bucket);
+        }
         if (!BUCKET_NAME.matcher(bucket).matches()) {
-            throw ErrorCode.INVALID_BUCKET_NAME.because("A bucket's name has 3 to 63 lower-case letters, digits, inner dots and hyphens.");
+            throw ErrorCode.INVALID_BUCKET_NAME.because("A bucket's name has 3 to 63 lower-case letters, digits, dots and hyphens, with a"
+                    + " letter or digit at each end and on each side of a dot.");
+        }
+        Matcher reserved = RESERVED_IN_NAME.matcher(bucket);
+        if (reserved.find()) {
+            throw ErrorCode.INVALID_BUCKET_NAME.because("'" + reserved.group() + "' is an IP address, or a prefix or suffix that S3"
+                    + " reserves; choose another name.");
         }
         reserve.require();
         index.createBucket(bucket, clock.millis());
@@ -112,6 +125,10 @@ public final class ObjectStore {
         String etag;
         try {
             etag = chunks.write(id, source, new Heartbeat(clock, start, deadline -> postpone(id, deadline)));
+            if (source.sizeBytes() != content.parts().getFirst().sizeBytes()) {
+                // So far the record has had an upper bound, by which the reclaimer finds every chunk.
+                contents.change(id, open -> open.withOnly(new Part(1, id, source.sizeBytes(), "", start)), ObjectStore::abandoned);
+            }
         } catch (IOException | RuntimeException e) {
             Cleanup.attemptAfter(e, () -> contents.free(id, content));
             throw e;

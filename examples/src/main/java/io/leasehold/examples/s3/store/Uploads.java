@@ -79,7 +79,7 @@ public final class Uploads {
             String etag = chunks.write(loose.blob(), source, new Heartbeat(clock, start, deadline -> changeOpen(name, id,
                     content -> inFlight(content, loose).withLoose(new Loose(loose.blob(), loose.sizeBytes(), deadline))
                             .keptUntil(deadline))));
-            Part written = new Part(number, loose.blob(), loose.sizeBytes(), etag, clock.millis());
+            Part written = new Part(number, loose.blob(), source.sizeBytes(), etag, clock.millis());
             changed = changeOpen(name, id, content -> inFlight(content, loose).withPart(written));
             part = written;
         } catch (IOException | RuntimeException e) {

@@ -5,7 +5,9 @@ import static io.leasehold.examples.s3.store.World.put;
 import static io.leasehold.examples.s3.store.World.source;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.leasehold.examples.s3.protocol.ObjectName;
 import io.leasehold.examples.s3.protocol.S3Exception;
 import io.leasehold.examples.s3.protocol.Source;
 import io.leasehold.lease.CapacityException;
@@ -24,6 +26,7 @@ import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
@@ -93,6 +96,25 @@ final class StoreFaultsTest {
     @EnumSource
     void overwriting(Fault fault) {
         atEachStep(fault, "new", server -> put(server, "key", "new"));
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    @Tag("long")
+    void overwritingWithoutAStatedLength(Fault fault) {
+        atEachStep(fault, "new", server -> server.put(name("key"), Map.of(),
+                new Source(new ByteArrayInputStream("new".getBytes(UTF_8)), Source.UNSTATED), Precondition.NONE));
+    }
+
+    @Test
+    void aBucketOfAnEarlierReleaseKeepsANameThatIsRefusedNow() throws IOException {
+        ObjectName name = new ObjectName("a.-b", "key");
+        new Index(world.tables, UUID::randomUUID).createBucket(name.bucket(), 0);
+        assertThatThrownBy(() -> world.store.createBucket(name.bucket())).hasMessageContaining("exists already");
+        Head head = world.store.put(name, Map.of(), source("text"), Precondition.NONE);
+        assertThat(world.store.read(name, StoredObject::head)).isEqualTo(head);
+        world.store.delete(name, Precondition.NONE);
+        world.store.deleteBucket(name.bucket());
     }
 
     @ParameterizedTest
