@@ -37,7 +37,7 @@
       <version>${slf4j.version}</version>
       <scope>runtime</scope>
     </dependency>
-    <!-- The options of the larger examples. -->
+    <!-- The options and help of the examples. -->
     <dependency>
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>

@@ -21,7 +21,12 @@ module io.leasehold.examples {
     exports io.leasehold.examples.payroll;
     exports io.leasehold.examples.votes;
 
+    opens io.leasehold.examples to info.picocli;
+    opens io.leasehold.examples.faas to info.picocli;
+    opens io.leasehold.examples.hashtable to info.picocli;
+    opens io.leasehold.examples.kvs to info.picocli;
     opens io.leasehold.examples.lua to info.picocli;
+    opens io.leasehold.examples.memtest to info.picocli;
     opens io.leasehold.examples.payroll to info.picocli;
     opens io.leasehold.examples.s3 to info.picocli;
     opens io.leasehold.examples.s3.store to io.leasehold.structures;

@@ -1,5 +1,6 @@
 package io.leasehold.examples;
 
+import io.leasehold.examples.cli.Arguments;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.Session;
@@ -23,6 +24,8 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
 
 /// A durable cluster on this host: a process for each node, and their data in a temporary directory that goes with them.
 public final class DurableNodes implements AutoCloseable {
@@ -34,6 +37,12 @@ public final class DurableNodes implements AutoCloseable {
     private final List<ChildProcess> processes = new CopyOnWriteArrayList<>();
     private volatile String members = "";
 
+    private static final class Flags {
+        @Option(names = "--node", paramLabel = "HOST:PORT,...", defaultValue = "",
+                description = "uses these durable nodes instead of starting three")
+        String nodes = "";
+    }
+
     DurableNodes() throws IOException {
         directory = Files.createTempDirectory("leasehold-demo-");
         // Ctrl-C must not leave the data behind either.
@@ -43,13 +52,18 @@ public final class DurableNodes implements AutoCloseable {
     /// Runs an example whose only option is `--node`, prints its lines, and returns the exit status.
     public static int runExample(String name, List<String> arguments, Function<Leasehold, List<String>> example)
             throws IOException, InterruptedException {
-        if (!arguments.isEmpty() && (arguments.size() != 2 || !arguments.getFirst().equals("--node"))) {
-            boolean asksForHelp = arguments.equals(List.of("--help"));
-            (asksForHelp ? System.out : System.err).println("usage: leasehold example " + name + " [--node HOST:PORT,...]");
-            return asksForHelp ? 0 : 2;
+        Flags flags = new Flags();
+        CommandSpec command = CommandSpec.forAnnotatedObject(flags).name("leasehold example " + name);
+        try {
+            if (!Arguments.parse(command, arguments, System.out)) {
+                return 0;
+            }
+        } catch (IllegalArgumentException e) {
+            System.err.println(name + ": " + e.getMessage() + "; see --help");
+            return 2;
         }
         try {
-            withClient(arguments.isEmpty() ? "" : arguments.getLast(), client -> example.apply(client).forEach(System.out::println));
+            withClient(flags.nodes, client -> example.apply(client).forEach(System.out::println));
             return 0;
         } catch (LeaseException | IllegalArgumentException | CompletionException e) {
             System.err.println(name + ": " + e.getMessage());
@@ -146,7 +160,7 @@ public final class DurableNodes implements AutoCloseable {
             }
             TimeUnit.NANOSECONDS.sleep(POLL_INTERVAL.toNanos());
         }
-        throw new IllegalStateException("waited " + TIMEOUT.toSeconds() + " s in vain until " + what + ": " + describe());
+        throw new IllegalStateException("timed out after " + TIMEOUT.toSeconds() + " s waiting until " + what + ": " + describe());
     }
 
     /// @throws IllegalStateException if too few nodes run to elect a leader

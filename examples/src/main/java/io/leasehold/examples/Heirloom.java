@@ -23,7 +23,7 @@ public final class Heirloom {
             Usage: Heirloom HOST CONF RUN
 
             Started by test-cluster/run.sh, it needs no arguments: HOST is 1 for the client to be killed and 2 for its heir, CONF
-            names the memcached with which the nodes register, and RUN is the same on both and of this run alone.
+            names the memcached with which the nodes register, and RUN is an unused name, the same on both hosts.
             """;
     private static final String PROPERTY = "leasehold.cluster.";
     private static final String WORDS = "for whoever comes after me";
@@ -89,7 +89,7 @@ public final class Heirloom {
             String words = read(session, heirloom);
             System.out.printf(Locale.ROOT, "node %d: '%s'%n", heirloom.address().node(), words);
             if (!words.equals(WORDS)) {
-                throw new IllegalStateException("that is not what was left");
+                throw new IllegalStateException("the named memory does not hold what the first client wrote");
             }
             session.freeNamed(heirloom.name());
         }

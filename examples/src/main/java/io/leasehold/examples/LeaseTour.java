@@ -1,5 +1,6 @@
 package io.leasehold.examples;
 
+import io.leasehold.examples.cli.Arguments;
 import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.Lease;
 import io.leasehold.lease.LeaseConflictException;
@@ -24,6 +25,8 @@ import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 
 /// What a lease allows and what it does not: acquire, write, extend, expire, a refused write, and the recovery from it. Prints
 /// how long each step took the first time and how long in the middle of many.
@@ -64,18 +67,37 @@ public final class LeaseTour {
         }
     }
 
+    @Command(name = "LeaseTour", description = "Shows what a lease allows and refuses, and times each step.")
+    private static final class Flags {
+        @Option(names = "--node", paramLabel = "ADDRESS", description = "uses a running node instead of starting one")
+        private String node = "";
+
+        @Option(names = "--device", paramLabel = "DEVICE", description = "the device of its own node: soft (default), verbs or verbs:NAME")
+        private String device = "";
+    }
+
     /// Runs it.
     public static void main(String[] args) throws InterruptedException {
-        if (args.length == 2 && args[0].equals("--node")) {
-            tour(args[1]);
-        } else if (args.length == 0 || args.length == 2 && args[0].equals("--device")) {
-            DeviceOptions device = DeviceOptions.parse(args.length == 0 ? "soft" : args[1]);
-            try (MemoryNode node = MemoryNode.start(NodeOptions.ofMemory(64 << 20).withDevice(device))) {
-                tour(node.address().toString());
+        Flags flags = new Flags();
+        try {
+            if (!Arguments.parse(flags, List.of(args), System.out)) {
+                return;
             }
-        } else {
-            System.err.println("Usage: LeaseTour [--node ADDRESS | --device DEVICE]");
+            if (!flags.node.isEmpty() && !flags.device.isEmpty()) {
+                throw new IllegalArgumentException("--device applies only to a node that this program starts; leave it or --node out");
+            }
+        } catch (IllegalArgumentException e) {
+            System.err.println("LeaseTour: " + e.getMessage());
+            System.err.println(Arguments.hint(flags));
             System.exit(2);
+        }
+        if (!flags.node.isEmpty()) {
+            tour(flags.node);
+            return;
+        }
+        DeviceOptions device = DeviceOptions.parse(flags.device.isEmpty() ? "soft" : flags.device);
+        try (MemoryNode node = MemoryNode.start(NodeOptions.ofMemory(64 << 20).withDevice(device))) {
+            tour(node.address().toString());
         }
     }
 

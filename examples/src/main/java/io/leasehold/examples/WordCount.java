@@ -1,5 +1,7 @@
 package io.leasehold.examples;
 
+import io.leasehold.examples.cli.Arguments;
+import io.leasehold.examples.cli.Between;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.RdmaException;
@@ -9,10 +11,13 @@ import java.io.UncheckedIOException;
 import java.nio.charset.Charset;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Arrays;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletionException;
 import java.util.stream.Stream;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
 
 /// Counts the words of text files with several processes: producers put chunks of lines on a queue, consumers merge the counts of
 /// each chunk into a map, and both structures live in the memory of a node that is a process of its own.
@@ -26,24 +31,6 @@ import java.util.stream.Stream;
 /// Where to look: [Producer] and [Consumer] use the structures and are what to copy; [WordCountRun] starts the processes,
 /// watches them and checks the result.
 public final class WordCount {
-    private static final String USAGE = """
-            Usage: WordCount [OPTION...] [FILE...]
-
-              --producers P    processes that read the files, 1 to 16 (2)
-              --consumers C    processes that count, 1 to 16 (2)
-              --kill-consumer  kills one consumer half-way, to show that the totals stay right
-              --replicas N     keeps the queue and the maps on N durable nodes, 1 to 7; those that it starts have a temporary directory
-              --kill-node      with --replicas 3 or more: kills the node that leads the map of the words half-way
-              --encoding NAME  of files without a byte order mark, as ISO-8859-1 or windows-1252 (UTF-8 or UTF-16)
-              --device DEVICE  soft, the software fabric; verbs, the first RDMA device; or verbs:NAME (what the node has)
-              --node ADDRESS   uses a node that runs already, and on which nobody counted yet
-              --conf FILE      the same on all nodes of a cluster.conf or a memcached.conf: 0 and those after it
-              --hosts N        counts on N hosts together, 1 to 64 (1): run the same on each, for the same files, with
-              --host I         the number of the host, 1 to N (1)
-              --patience S     seconds that the node may take to answer, or to come back, 1 to 99 (30)
-
-            Started by test-cluster/run.sh, it takes --conf, --hosts and --host from there, and --patience is 8.
-            """;
     /// Where the launcher says that a text to count lies, for when no file is named.
     private static final String DEFAULT_FILE_PROPERTY = "leasehold.examples.text";
     /// What test-cluster/run.sh says of the cluster: `.conf`, `.host`, `.hosts`, and `.run`, a name that this run alone has.
@@ -86,43 +73,73 @@ public final class WordCount {
                 throw new IllegalArgumentException("--kill-node kills only a node that this program starts; leave out --node and --conf");
             }
         }
+    }
 
-        /// Reads the command line.
-        ///
-        /// @throws IllegalArgumentException saying what is wrong with it
-        static Options parse(String[] args) {
-            int producers = 2;
-            int consumers = 2;
-            boolean killConsumer = false;
-            int replicas = 0;
-            boolean killNode = false;
-            String device = "";
-            String node = "";
-            String conf = "";
-            String encoding = "";
-            int patienceSeconds = System.getProperty(CLUSTER_PROPERTY + ".conf") == null ? PATIENCE_SECONDS : PATIENCE_SECONDS_IN_A_CLUSTER;
-            int host = Integer.getInteger(CLUSTER_PROPERTY + ".host", 1);
-            int hosts = Integer.getInteger(CLUSTER_PROPERTY + ".hosts", 1);
-            int next = 0;
-            for (; next < args.length && args[next].startsWith("--"); next++) {
-                switch (args[next]) {
-                    case "--producers" -> producers = number(args, next++, PROCESSES_MAX);
-                    case "--consumers" -> consumers = number(args, next++, PROCESSES_MAX);
-                    case "--kill-consumer" -> killConsumer = true;
-                    case "--replicas" -> replicas = number(args, next++, REPLICAS_MAX);
-                    case "--kill-node" -> killNode = true;
-                    case "--device" -> device = device(text(args, next++, "a device, as soft or verbs"));
-                    case "--encoding" -> encoding = encoding(text(args, next++, "an encoding, as ISO-8859-1"));
-                    case "--node" -> node = text(args, next++, "the address that the node printed");
-                    case "--conf" -> conf = text(args, next++, "a cluster.conf or a memcached.conf");
-                    case "--host" -> host = number(args, next++, HOSTS_MAX);
-                    case "--hosts" -> hosts = number(args, next++, HOSTS_MAX);
-                    case "--patience" -> patienceSeconds = number(args, next++, PATIENCE_SECONDS_MAX);
-                    default -> throw new IllegalArgumentException("unknown option " + args[next]);
-                }
+    @Command(name = "WordCount", description = "Counts the words of text files with several processes, and checks the totals.",
+            footer = "%nUnder test-cluster/run.sh, --conf, --hosts and --host are preset, and --timeout is 8.")
+    static final class Flags {
+        @Option(names = "--producers", paramLabel = "N", description = "processes that read the files, 1 to 16 (default: 2)")
+        @Between(max = PROCESSES_MAX)
+        private int producers = 2;
+
+        @Option(names = "--consumers", paramLabel = "N", description = "processes that count, 1 to 16 (default: 2)")
+        @Between(max = PROCESSES_MAX)
+        private int consumers = 2;
+
+        @Option(names = "--kill-consumer", description = "kills one consumer half-way, to show that the totals stay right")
+        private boolean killConsumer;
+
+        @Option(names = "--replicas", paramLabel = "N",
+                description = "keeps the queue and the maps on N durable nodes, 1 to 7; nodes that it starts use a temporary directory")
+        @Between(max = REPLICAS_MAX)
+        private int replicas;
+
+        @Option(names = "--kill-node", description = "kills the leader of the word map half-way; needs --replicas 3 or more")
+        private boolean killNode;
+
+        @Option(names = "--encoding", paramLabel = "NAME",
+                description = "the encoding of files without a byte order mark, such as ISO-8859-1 (default: UTF-8 or UTF-16)")
+        private String encoding = "";
+
+        @Option(names = "--device", paramLabel = "DEVICE",
+                description = "soft (the software fabric), verbs (the first RDMA device) or verbs:NAME (default: the node's)")
+        private String device = "";
+
+        @Option(names = "--node", paramLabel = "ADDRESS", description = "uses a running node, which must hold no earlier count")
+        private String node = "";
+
+        @Option(names = "--conf", paramLabel = "FILE", description = "uses all nodes of a cluster.conf or a memcached.conf")
+        private String conf = "";
+
+        @Option(names = "--hosts", paramLabel = "N", description = "hosts that run this same command together, 1 to 64 (default: 1)")
+        @Between(max = HOSTS_MAX)
+        private int hosts = Integer.getInteger(CLUSTER_PROPERTY + ".hosts", 1);
+
+        @Option(names = "--host", paramLabel = "I", description = "the number of this host, 1 to --hosts (default: 1)")
+        @Between(max = HOSTS_MAX)
+        private int host = Integer.getInteger(CLUSTER_PROPERTY + ".host", 1);
+
+        @Option(names = "--timeout", paramLabel = "SECONDS",
+                description = "how long to wait for a node to respond or reconnect, 1 to 99 (default: 30)")
+        @Between(max = PATIENCE_SECONDS_MAX)
+        private int timeoutSeconds =
+                System.getProperty(CLUSTER_PROPERTY + ".conf") == null ? PATIENCE_SECONDS : PATIENCE_SECONDS_IN_A_CLUSTER;
+
+        /// The released name of `--timeout`.
+        @Option(names = "--patience", hidden = true)
+        @Between(max = PATIENCE_SECONDS_MAX)
+        private int patienceSeconds;
+
+        @Parameters(paramLabel = "FILE", description = "the text files to count (default: the bundled book)")
+        private List<Path> files = new ArrayList<>();
+
+        /// @throws IllegalArgumentException saying what is wrong with the command line
+        Options options() {
+            if (!device.isEmpty()) {
+                DeviceOptions.parse(device);
             }
             if (killConsumer && consumers < 2) {
-                throw new IllegalArgumentException("--kill-consumer needs --consumers 2 or more: somebody has to finish");
+                throw new IllegalArgumentException("--kill-consumer needs --consumers 2 or more: one has to survive");
             }
             if (!node.isEmpty() && !conf.isEmpty()) {
                 throw new IllegalArgumentException("--node and --conf both say where the node is; leave one out");
@@ -131,13 +148,12 @@ public final class WordCount {
                 conf = System.getProperty(CLUSTER_PROPERTY + ".conf", "");
             }
             if (host > hosts) {
-                throw new IllegalArgumentException("--host " + host + " is none of --hosts " + hosts);
+                throw new IllegalArgumentException("--host must be from 1 to --hosts, which is " + hosts + ", not " + host);
             }
             if (hosts > 1 && node.isEmpty() && conf.isEmpty()) {
                 throw new IllegalArgumentException("--hosts " + hosts + " needs a node that all hosts reach: start one with"
                         + " bin/leasehold node --host ADDRESS, and name it with --node or --conf");
             }
-            List<Path> files = Arrays.stream(args).skip(next).map(Path::of).toList();
             if (files.isEmpty()) {
                 String file = System.getProperty(DEFAULT_FILE_PROPERTY);
                 if (file == null) {
@@ -146,7 +162,9 @@ public final class WordCount {
                 files = List.of(Path.of(file));
             }
             return new Options(producers, consumers, killConsumer, replicas, killNode, device, node, conf, host, hosts,
-                    System.getProperty(CLUSTER_PROPERTY + ".run", ""), Duration.ofSeconds(patienceSeconds), encoding, files);
+                    System.getProperty(CLUSTER_PROPERTY + ".run", ""),
+                    Duration.ofSeconds(patienceSeconds > 0 ? patienceSeconds : timeoutSeconds),
+                    encoding.isEmpty() ? "" : encoding(encoding), files);
         }
 
         private static String encoding(String name) {
@@ -156,26 +174,6 @@ public final class WordCount {
                 throw new IllegalArgumentException("--encoding '" + name + "' is unknown; write it as UTF-8, ISO-8859-1 or windows-1252");
             }
             return charset.name();
-        }
-
-        private static String device(String text) {
-            DeviceOptions.parse(text);
-            return text;
-        }
-
-        private static String text(String[] args, int option, String what) {
-            if (option + 1 >= args.length || args[option + 1].isBlank()) {
-                throw new IllegalArgumentException(args[option] + " needs " + what);
-            }
-            return args[option + 1];
-        }
-
-        private static int number(String[] args, int option, int most) {
-            String value = option + 1 < args.length ? args[option + 1] : "";
-            if (!value.matches("\\d{1,2}") || Integer.parseInt(value) < 1 || Integer.parseInt(value) > most) {
-                throw new IllegalArgumentException(args[option] + " '" + value + "' is no number from 1 to " + most);
-            }
-            return Integer.parseInt(value);
         }
     }
 
@@ -187,15 +185,14 @@ public final class WordCount {
                 case "--produce" -> Producer.run(WordCountStore.Place.of(args, 1), Integer.parseInt(args[5]),
                         Integer.parseInt(args[6]), args[7], Stream.of(args).skip(8).map(Path::of).toList());
                 case "--consume" -> Consumer.run(WordCountStore.Place.of(args, 1), Integer.parseInt(args[5]));
-                case "--help" -> {
-                    System.out.print(USAGE);
-                    yield 0;
+                default -> {
+                    Flags flags = new Flags();
+                    yield Arguments.parse(flags, List.of(args), System.out) ? new WordCountRun(flags.options()).run() : 0;
                 }
-                default -> new WordCountRun(Options.parse(args)).run();
             });
         } catch (IllegalArgumentException e) {
             System.err.println("WordCount: " + e.getMessage());
-            System.err.print(USAGE);
+            System.err.println(Arguments.hint(new Flags()));
             System.exit(2);
         } catch (IOException | UncheckedIOException | RdmaException | RendezvousException | LeaseException | IllegalStateException
                 | CompletionException e) {

@@ -104,12 +104,12 @@ final class WordCountRun {
         long bytes = 0;
         for (Path file : options.files()) {
             if (!Files.isReadable(file) || Files.isDirectory(file)) {
-                throw new IllegalArgumentException(file + " is no file that can be read");
+                throw new IllegalArgumentException("cannot read the file " + file + "; check its path and permissions");
             }
             bytes += Files.size(file);
         }
         if (bytes == 0 || bytes > TEXT_BYTES_MAX) {
-            throw new IllegalArgumentException("the files hold " + bytes + " bytes, not 1 to " + TEXT_BYTES_MAX);
+            throw new IllegalArgumentException("the files hold " + bytes + " bytes; name files with 1 to " + TEXT_BYTES_MAX + " in all");
         }
         return bytes;
     }

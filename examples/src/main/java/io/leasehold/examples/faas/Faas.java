@@ -1,5 +1,6 @@
 package io.leasehold.examples.faas;
 
+import io.leasehold.examples.cli.Arguments;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.rdma.RdmaException;
 import java.awt.Color;
@@ -12,9 +13,13 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import javax.imageio.ImageIO;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
 
 /// A chain of functions makes a thumbnail of a picture: decode, thumbnail, encode. Each is a process of its own, and the picture
 /// passes from one to the next through leased memory. Each has a lease to read its input and one to write its output, and can get
@@ -22,17 +27,20 @@ import javax.imageio.ImageIO;
 ///
 /// Where to look: [Function] is what runs in the processes, [Platform] what hands rights over, [HandedRights] the node's policy.
 public final class Faas {
-    private static final String USAGE = """
-            Usage: faas [OPTION...] [PICTURE [THUMBNAIL]]
-
-              PICTURE    the file with the picture, PNG, JPEG, GIF or BMP, up to 12 million pixels; without, one is drawn
-              THUMBNAIL  the file to write the thumbnail to, as PNG
-              --snoop    lets a function that has the rights of the second stage try to do everything else
-            """;
     private static final int DRAWN_WIDTH = 1_600;
     private static final int DRAWN_HEIGHT = 1_200;
 
     private Faas() {
+    }
+
+    @Command(name = "faas", description = "Makes a thumbnail in three processes, each with leases only on its own input and output.")
+    private static final class Flags {
+        @Option(names = "--snoop", description = "checks that a function with the second stage's rights is refused everything else")
+        private boolean snoops;
+
+        @Parameters(paramLabel = "[PICTURE [THUMBNAIL]]", hideParamSyntax = true,
+                description = "a PNG, JPEG, GIF or BMP of up to 12 million pixels (default: a generated one), and the PNG file to write")
+        private List<String> files = new ArrayList<>();
     }
 
     /// Runs it. Exits with 0 if the thumbnail is the one that a single process makes and nothing went through that should not, with 1
@@ -45,15 +53,13 @@ public final class Faas {
             System.exit(switch (args.length > 0 ? args[0] : "") {
                 case "--function" -> Function.run(arguments.subList(1, args.length));
                 case "--snoop-function" -> Snoop.run(arguments.subList(1, args.length));
-                case "--help" -> {
-                    System.out.print(USAGE);
-                    yield 0;
-                }
                 default -> run(arguments);
             });
         } catch (IllegalArgumentException e) {
             System.err.println("faas: " + e.getMessage());
-            System.err.print(args.length > 0 && args[0].endsWith("function") ? "" : USAGE);
+            if (args.length == 0 || !args[0].endsWith("function")) {
+                System.err.println(Arguments.hint(new Flags()));
+            }
             System.exit(2);
         } catch (IOException | UncheckedIOException | RdmaException | LeaseException | IllegalStateException e) {
             System.err.println("faas: " + e.getMessage());
@@ -62,13 +68,11 @@ public final class Faas {
     }
 
     private static int run(List<String> arguments) throws IOException, InterruptedException {
-        boolean snoops = arguments.contains("--snoop");
-        List<String> files = arguments.stream().filter(argument -> !argument.equals("--snoop")).toList();
-        for (String file : files) {
-            if (file.startsWith("--")) {
-                throw new IllegalArgumentException("unknown option " + file);
-            }
+        Flags flags = new Flags();
+        if (!Arguments.parse(flags, arguments, System.out)) {
+            return 0;
         }
+        List<String> files = flags.files;
         if (files.size() > 2) {
             throw new IllegalArgumentException("there are " + files.size() + " files; name one to read, and one to write");
         }
@@ -81,7 +85,7 @@ public final class Faas {
             if (files.size() > 1) {
                 Files.write(Path.of(files.get(1)), thumbnail);
             }
-            boolean allRefused = !snoops || platform.snoop(Stage.THUMBNAIL);
+            boolean allRefused = !flags.snoops || platform.snoop(Stage.THUMBNAIL);
             return isSame && allRefused ? 0 : 1;
         }
     }
@@ -95,7 +99,7 @@ public final class Faas {
         } catch (InvalidPathException e) {
             // Then there is no such file either.
         }
-        throw new IllegalArgumentException(file + " is no file that can be read");
+        throw new IllegalArgumentException("cannot read the file " + file + "; check its path and permissions");
     }
 
     /// A picture with something to see in it.

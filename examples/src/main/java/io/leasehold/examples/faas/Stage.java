@@ -23,7 +23,7 @@ enum Stage {
             try {
                 BufferedImage picture = ImageIO.read(new ByteArrayInputStream(encoded.content()));
                 if (picture == null) {
-                    throw new IllegalArgumentException("this is no picture that can be decoded; PNG, JPEG, GIF and BMP can");
+                    throw new IllegalArgumentException("the picture's format is unknown; use PNG, JPEG, GIF or BMP");
                 }
                 return pixels(picture);
             } catch (IOException e) {

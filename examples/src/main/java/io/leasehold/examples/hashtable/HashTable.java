@@ -2,6 +2,8 @@ package io.leasehold.examples.hashtable;
 
 import io.leasehold.examples.ChildProcess;
 import io.leasehold.examples.NodeProcess;
+import io.leasehold.examples.cli.Arguments;
+import io.leasehold.examples.cli.Between;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.RdmaException;
@@ -19,29 +21,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 
 /// Many processes hammer one hash table, and at the end its contents are compared, entry by entry, with what they must be.
 ///
 /// Where to look: [Load] is what each thread does, [Hammer] a process of many threads.
 public final class HashTable {
-    private static final String USAGE = """
-            Usage: hashtable [OPTION...]
-
-              --processes P     processes that use the table, 1 to 64 (4)
-              --threads T       virtual threads of each, 1 to 256 (8)
-              --operations N    operations of each thread, 1 to 10000000 (5000)
-              --keys N          keys that all threads share, and as many again for each thread alone, 1 to 1000000 (500)
-              --seed N          what their choices come from (1)
-              --device DEVICE   soft, the software fabric; verbs, the first RDMA device; or verbs:NAME (what the node has)
-              --memory SIZE     how much memory a node of its own has, 16m to 256g; MiB without a unit (512)
-              --node ADDRESS    uses a node that runs already
-              --conf FILE       uses all nodes of a cluster.conf or a memcached.conf
-              --hosts N         N hosts use the table together, 1 to 64 (1): run the same on each, with
-              --host I          the number of the host, 1 to N (1), and
-              --run NAME        a name that nobody used before on that node
-
-            Started by test-cluster/run.sh, it takes --conf, --hosts, --host and --run from there.
-            """;
     /// What test-cluster/run.sh says of the cluster.
     private static final String CLUSTER_PROPERTY = "leasehold.cluster";
     private static final Duration STALL_PATIENCE = Duration.ofSeconds(60);
@@ -60,39 +46,63 @@ public final class HashTable {
     /// @param run a name for the table, that this run alone has
     record Options(int processes, Load.Shape load, String device, int mebibytes, String node, String conf, int host, int hosts,
             String run) {
-        /// Reads the command line.
-        ///
-        /// @throws IllegalArgumentException saying what is wrong with it
-        static Options parse(String[] args) {
-            int processes = 4;
-            int threads = 8;
-            int operations = 5_000;
-            int keys = 500;
-            int seed = 1;
-            String device = "";
-            int mebibytes = 512;
-            String node = "";
-            String conf = "";
-            int host = Integer.getInteger(CLUSTER_PROPERTY + ".host", 1);
-            int hosts = Integer.getInteger(CLUSTER_PROPERTY + ".hosts", 1);
-            String run = System.getProperty(CLUSTER_PROPERTY + ".run", "");
-            for (int i = 0; i < args.length; i += 2) {
-                switch (args[i]) {
-                    case "--processes" -> processes = number(args, i, 1, 64);
-                    case "--threads" -> threads = number(args, i, 1, 256);
-                    case "--operations" -> operations = number(args, i, 1, 10_000_000);
-                    case "--keys" -> keys = number(args, i, 1, 1_000_000);
-                    case "--seed" -> seed = number(args, i, 0, 999_999_999);
-                    case "--device" -> device = device(text(args, i, "a device, as soft or verbs"));
-                    case "--memory" -> mebibytes = ByteSize.parseMebibytes(args[i], text(args, i, "a size"), 1 << 20, 16, 1 << 18);
-                    case "--node" -> node = text(args, i, "the address that the node printed");
-                    case "--conf" -> conf = text(args, i, "a cluster.conf or a memcached.conf");
-                    case "--host" -> host = number(args, i, 1, HOSTS_MAX);
-                    case "--hosts" -> hosts = number(args, i, 1, HOSTS_MAX);
-                    case "--run" -> run = text(args, i, "a name");
-                    default -> throw new IllegalArgumentException("unknown argument '" + args[i] + "'");
-                }
+    }
+
+    @Command(name = "hashtable", description = "Updates one hash table from many processes, and then checks every entry.",
+            footer = "%nUnder test-cluster/run.sh, --conf, --hosts, --host and --run are preset.")
+    static final class Flags {
+        @Option(names = "--processes", paramLabel = "N", description = "processes that use the table, 1 to 64 (default: 4)")
+        @Between(max = 64)
+        private int processes = 4;
+
+        @Option(names = "--threads", paramLabel = "N", description = "virtual threads per process, 1 to 256 (default: 8)")
+        @Between(max = 256)
+        private int threads = 8;
+
+        @Option(names = "--operations", paramLabel = "N", description = "operations per thread, 1 to 10000000 (default: 5000)")
+        @Between(max = 10_000_000)
+        private int operations = 5_000;
+
+        @Option(names = "--keys", paramLabel = "N",
+                description = "shared keys, and also private keys per thread, 1 to 1000000 (default: 500)")
+        @Between(max = 1_000_000)
+        private int keys = 500;
+
+        @Option(names = "--seed", paramLabel = "N", description = "the random seed (default: 1)")
+        @Between(min = 0, max = 999_999_999)
+        private int seed = 1;
+
+        @Option(names = "--device", paramLabel = "DEVICE",
+                description = "soft (the software fabric), verbs (the first RDMA device) or verbs:NAME (default: the node's)")
+        private String device = "";
+
+        @Option(names = "--memory", paramLabel = "SIZE",
+                description = "memory of the node that it starts without --node or --conf, 16m to 256g; MiB without a unit (default: 512)")
+        private String memory = "512";
+
+        @Option(names = "--node", paramLabel = "ADDRESS", description = "uses a running node")
+        private String node = "";
+
+        @Option(names = "--conf", paramLabel = "FILE", description = "uses all nodes of a cluster.conf or a memcached.conf")
+        private String conf = "";
+
+        @Option(names = "--hosts", paramLabel = "N", description = "hosts that run this same command together, 1 to 64 (default: 1)")
+        @Between(max = HOSTS_MAX)
+        private int hosts = Integer.getInteger(CLUSTER_PROPERTY + ".hosts", 1);
+
+        @Option(names = "--host", paramLabel = "I", description = "the number of this host, 1 to --hosts (default: 1)")
+        @Between(max = HOSTS_MAX)
+        private int host = Integer.getInteger(CLUSTER_PROPERTY + ".host", 1);
+
+        @Option(names = "--run", paramLabel = "NAME", description = "an unused name for the table, the same on all hosts")
+        private String run = System.getProperty(CLUSTER_PROPERTY + ".run", "");
+
+        /// @throws IllegalArgumentException saying what is wrong with the command line
+        Options options() {
+            if (!device.isEmpty()) {
+                DeviceOptions.parse(device);
             }
+            int mebibytes = ByteSize.parseMebibytes("--memory", memory, 1 << 20, 16, 1 << 18);
             if (!node.isEmpty() && !conf.isEmpty()) {
                 throw new IllegalArgumentException("--node and --conf both say where the node is; leave one out");
             }
@@ -100,33 +110,13 @@ public final class HashTable {
                 conf = System.getProperty(CLUSTER_PROPERTY + ".conf", "");
             }
             if (host > hosts) {
-                throw new IllegalArgumentException("--host " + host + " is none of --hosts " + hosts);
+                throw new IllegalArgumentException("--host must be from 1 to --hosts, which is " + hosts + ", not " + host);
             }
             if (hosts > 1 && (node.isEmpty() && conf.isEmpty() || run.isEmpty())) {
                 throw new IllegalArgumentException("--hosts " + hosts + " needs a node that all hosts reach, by --node or --conf, and a"
-                        + " name for what they do together, by --run");
+                        + " name for the table, by --run");
             }
             return new Options(processes, new Load.Shape(threads, operations, keys, seed), device, mebibytes, node, conf, host, hosts, run);
-        }
-
-        private static String device(String text) {
-            DeviceOptions.parse(text);
-            return text;
-        }
-
-        private static String text(String[] args, int option, String what) {
-            if (option + 1 >= args.length || args[option + 1].isBlank()) {
-                throw new IllegalArgumentException(args[option] + " needs " + what);
-            }
-            return args[option + 1];
-        }
-
-        private static int number(String[] args, int option, int least, int most) {
-            String value = option + 1 < args.length ? args[option + 1] : "";
-            if (!value.matches("\\d{1,9}") || Integer.parseInt(value) < least || Integer.parseInt(value) > most) {
-                throw new IllegalArgumentException(args[option] + " '" + value + "' is no number from " + least + " to " + most);
-            }
-            return Integer.parseInt(value);
         }
     }
 
@@ -136,15 +126,14 @@ public final class HashTable {
         try {
             System.exit(switch (args.length > 0 ? args[0] : "") {
                 case "--hammer" -> Hammer.run(List.of(args).subList(1, args.length));
-                case "--help" -> {
-                    System.out.print(USAGE);
-                    yield 0;
+                default -> {
+                    Flags flags = new Flags();
+                    yield Arguments.parse(flags, List.of(args), System.out) ? run(flags.options()) : 0;
                 }
-                default -> run(Options.parse(args));
             });
         } catch (IllegalArgumentException e) {
             System.err.println("hashtable: " + e.getMessage());
-            System.err.print(USAGE);
+            System.err.println(Arguments.hint(new Flags()));
             System.exit(2);
         } catch (IOException | UncheckedIOException | RdmaException | RendezvousException | LeaseException | IllegalStateException e) {
             System.err.println("hashtable: " + e.getMessage());
@@ -166,7 +155,7 @@ public final class HashTable {
         int all = options.hosts() * options.processes();
         try (Table table = Table.open(address, options.conf(), options.device(), options.run())) {
             if (options.hosts() == 1 && (!table.entries().isEmpty() || !table.control().isEmpty())) {
-                throw new IllegalStateException("there is such a table already: name this one with --run");
+                throw new IllegalStateException("the table exists already; choose another name with --run");
             }
             for (int i = 0; i < options.processes(); i++) {
                 int number = (options.host() - 1) * options.processes() + i;
@@ -205,7 +194,7 @@ public final class HashTable {
                 before = done;
                 movedNanos = System.nanoTime();
             } else if (System.nanoTime() - movedNanos > STALL_PATIENCE.toNanos()) {
-                throw new IllegalStateException("nothing has moved for " + STALL_PATIENCE.toSeconds() + " s: "
+                throw new IllegalStateException("no operation completed for " + STALL_PATIENCE.toSeconds() + " s: "
                         + hammers.stream().map(ChildProcess::describe).collect(Collectors.joining(", ")));
             }
         }

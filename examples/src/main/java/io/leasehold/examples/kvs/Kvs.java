@@ -1,6 +1,8 @@
 package io.leasehold.examples.kvs;
 
 import io.leasehold.examples.MemoryLink;
+import io.leasehold.examples.cli.Arguments;
+import io.leasehold.examples.cli.Between;
 import io.leasehold.examples.kvs.KvsServer.Limits;
 import io.leasehold.examples.kvs.protocol.RequestReader;
 import io.leasehold.lease.LeaseException;
@@ -17,8 +19,11 @@ import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 
 /// A key-value server that speaks memcached's text protocol and keeps its items in a map in remote memory: any memcached client
 /// talks to it, and a second server on the same map serves the same items.
@@ -26,22 +31,6 @@ import org.jspecify.annotations.Nullable;
 /// Where to look: [ItemStore] carries out the commands on the map and is what to copy; [Connection] puts together what came
 /// together; [RequestReader] is the protocol.
 public final class Kvs {
-    private static final String USAGE = """
-            Usage: kvs [OPTION...]
-
-              --port PORT       port to listen at, 0 for any free one (11211)
-              --host HOST       host or host:port to listen at (127.0.0.1)
-              --node ADDRESS    keeps the items in the memory of this node, as another server printed it
-              --conf FILE       keeps them in the memory of all nodes of a cluster.conf or a memcached.conf
-              --memory SIZE     memory of a node of its own, without --node and --conf, 16m to 256g; MiB without a unit (512)
-              --map NAME        the name of the map (kvs)
-              --connections N   most clients at once, 1 to 65536 (1024)
-              --idle SECONDS    closes connections that ask nothing for so long, 1 to 31536000 (3600)
-              --request SECONDS closes connections whose request takes longer, to arrive or to be answered, 1 to 3600 (30)
-              --until-stdin-closes
-                                ends when the standard input does
-            """;
-
     private Kvs() {
     }
 
@@ -50,66 +39,62 @@ public final class Kvs {
     /// @param node the address of the node to use; empty for a cluster, or to start one
     /// @param conf the file that leads to the nodes of the cluster; empty for a node
     record Options(String host, int port, String node, String conf, int mebibytes, String map, Limits limits, boolean untilStdinCloses) {
-        /// Reads the command line.
-        ///
-        /// @throws IllegalArgumentException saying what is wrong with it
-        static Options parse(String[] args) {
-            String host = "127.0.0.1";
-            int port = -1;
-            String node = "";
-            String conf = "";
-            int mebibytes = 512;
-            String map = "kvs";
-            Limits limits = Limits.defaults();
-            int connections = limits.connections();
-            long idle = limits.idle().toSeconds();
-            long request = limits.request().toSeconds();
-            boolean untilStdinCloses = false;
-            for (int i = 0; i < args.length; i++) {
-                switch (args[i]) {
-                    case "--host" -> host = text(args, i++, "an address to listen at");
-                    case "--port" -> port = number(args, i++, 0, 65_535);
-                    case "--node" -> node = text(args, i++, "the address that the node printed");
-                    case "--conf" -> conf = text(args, i++, "a cluster.conf or a memcached.conf");
-                    case "--memory" -> mebibytes = ByteSize.parseMebibytes("--memory", text(args, i++, "a size"), 1 << 20, 16, 1 << 18);
-                    case "--map" -> map = text(args, i++, "the name of a map");
-                    case "--connections" -> connections = number(args, i++, 1, 1 << 16);
-                    case "--idle" -> idle = number(args, i++, 1, 31_536_000);
-                    case "--request" -> request = number(args, i++, 1, 3_600);
-                    case "--until-stdin-closes" -> untilStdinCloses = true;
-                    default -> throw new IllegalArgumentException("unknown argument '" + args[i] + "'");
-                }
-            }
+    }
+
+    @Command(name = "kvs", description = "Serves memcached's text protocol from a map in remote memory.")
+    static final class Flags {
+        @Option(names = "--port", paramLabel = "PORT", description = "the port to listen on, 0 for any free one (default: 11211)")
+        @Between(min = 0, max = 65_535)
+        private int port = -1;
+
+        @Option(names = "--host", paramLabel = "HOST", description = "the host or host:port to listen on (default: 127.0.0.1)")
+        private String host = "127.0.0.1";
+
+        @Option(names = "--node", paramLabel = "ADDRESS", description = "uses a running node, such as the one that another server printed")
+        private String node = "";
+
+        @Option(names = "--conf", paramLabel = "FILE", description = "uses all nodes of a cluster.conf or a memcached.conf")
+        private String conf = "";
+
+        @Option(names = "--memory", paramLabel = "SIZE",
+                description = "memory of the node that it starts without --node or --conf, 16m to 256g; MiB without a unit (default: 512)")
+        private String memory = "512";
+
+        @Option(names = "--map", paramLabel = "NAME", description = "the name of the map (default: kvs)")
+        private String map = "kvs";
+
+        @Option(names = "--connections", paramLabel = "N", description = "the most clients at once, 1 to 65536 (default: 1024)")
+        @Between(max = 1 << 16)
+        private int connections = Limits.defaults().connections();
+
+        @Option(names = "--idle", paramLabel = "SECONDS",
+                description = "closes a connection that is idle for this long, 1 to 31536000 (default: 3600)")
+        @Between(max = 31_536_000)
+        private int idleSeconds = (int) Limits.defaults().idle().toSeconds();
+
+        @Option(names = "--request", paramLabel = "SECONDS",
+                description = "closes a connection whose request or response takes longer, 1 to 3600 (default: 30)")
+        @Between(max = 3_600)
+        private int requestSeconds = (int) Limits.defaults().request().toSeconds();
+
+        @Option(names = "--until-stdin-closes", description = "exits when the standard input closes")
+        private boolean untilStdinCloses;
+
+        /// @throws IllegalArgumentException saying what is wrong with the command line
+        Options options() {
+            int mebibytes = ByteSize.parseMebibytes("--memory", memory, 1 << 20, 16, 1 << 18);
             if (!node.isEmpty() && !conf.isEmpty()) {
                 throw new IllegalArgumentException("--node and --conf both say where the node is; leave one out");
             }
             HostPort address = port < 0 ? HostPort.parse(host) : HostPort.parse(host).withPort(port);
             return new Options(address.host(), address.port().orElse(11211), node, conf, mebibytes, map,
-                    new Limits(connections, Duration.ofSeconds(idle), Duration.ofSeconds(request), limits.roomBytes()), untilStdinCloses);
-        }
-
-        private static String text(String[] args, int option, String what) {
-            if (option + 1 >= args.length || args[option + 1].isBlank()) {
-                throw new IllegalArgumentException(args[option] + " needs " + what);
-            }
-            return args[option + 1];
-        }
-
-        private static int number(String[] args, int option, int least, int most) {
-            String value = option + 1 < args.length ? args[option + 1] : "";
-            if (!value.matches("\\d{1,9}") || Integer.parseInt(value) < least || Integer.parseInt(value) > most) {
-                throw new IllegalArgumentException(args[option] + " '" + value + "' is no number from " + least + " to " + most);
-            }
-            return Integer.parseInt(value);
+                    new Limits(connections, Duration.ofSeconds(idleSeconds), Duration.ofSeconds(requestSeconds),
+                            Limits.defaults().roomBytes()), untilStdinCloses);
         }
     }
 
     /// Serves until it is asked to end. Exits with 0 then, with 1 if something is in the way, with 2 if the command line is wrong.
     public static void main(String[] args) {
-        if (args.length > 0 && args[0].equals("--help")) {
-            System.out.print(USAGE);
-            return;
-        }
         CountDownLatch asked = new CountDownLatch(1);
         CountDownLatch done = new CountDownLatch(1);
         // A signal ends the JVM only when this has returned.
@@ -128,11 +113,14 @@ public final class Kvs {
 
     private static int run(String[] args, CountDownLatch asked) {
         try {
-            serve(Options.parse(args), asked);
+            Flags flags = new Flags();
+            if (Arguments.parse(flags, List.of(args), System.out)) {
+                serve(flags.options(), asked);
+            }
             return 0;
         } catch (IllegalArgumentException e) {
             System.err.println("kvs: " + e.getMessage());
-            System.err.print(USAGE);
+            System.err.println(Arguments.hint(new Flags()));
             return 2;
         } catch (IOException | UncheckedIOException | RdmaException | RendezvousException | LeaseException e) {
             System.err.println("kvs: " + e.getMessage());

@@ -1,5 +1,7 @@
 package io.leasehold.examples.memtest;
 
+import io.leasehold.examples.cli.Arguments;
+import io.leasehold.examples.cli.Between;
 import io.leasehold.lease.Cluster;
 import io.leasehold.lease.Discovery;
 import io.leasehold.lease.LeaseException;
@@ -25,6 +27,8 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 
 /// Exercises the memory of a cluster as a test of `malloc` would: allocate, calloc, realloc and free, named and not, on chosen
 /// nodes, by keys and anywhere, filled and checked.
@@ -32,19 +36,6 @@ import java.util.concurrent.Future;
 /// Where to look: [Exercise] is what each thread does, [Block] how memory is filled and checked. [ArenaExercise] does the same in
 /// a [RemoteArena].
 public final class MemTest {
-    private static final String USAGE = """
-            Usage: memtest [OPTION...]
-
-              --nodes N      memory nodes, in this process, 1 to 16 (3)
-              --memory SIZE  how much memory each has, 1m to 64g; MiB without a unit (64)
-              --conf FILE    uses the nodes of a cluster.conf or a memcached.conf instead
-              --threads T    threads that exercise the memory, 1 to 256 (8)
-              --steps S      what each does, 1 to 10000000 (500)
-              --seed N       what their choices come from (1)
-              --run NAME     begins the names of memory, for several of these on the same nodes (memtest)
-
-            Started by test-cluster/run.sh, it takes --conf and --run from there.
-            """;
     private static final String CLUSTER_PROPERTY = "leasehold.cluster";
     private static final Duration PATIENCE = Duration.ofSeconds(30);
     private static final long ARENA_RESIDENT_BYTES = 128 << 10;
@@ -56,47 +47,43 @@ public final class MemTest {
     ///
     /// @param conf the file that leads to the nodes; empty to start some
     record Options(int nodes, int mebibytes, String conf, int threads, int steps, int seed, String run) {
-        /// Reads the command line.
-        ///
-        /// @throws IllegalArgumentException saying what is wrong with it
-        static Options parse(String[] args) {
-            int nodes = 3;
-            int mebibytes = 64;
-            String conf = System.getProperty(CLUSTER_PROPERTY + ".conf", "");
-            int threads = 8;
-            int steps = 500;
-            int seed = 1;
-            // Several hosts exercise the same memory, each under names of its own.
-            String run = System.getProperty(CLUSTER_PROPERTY + ".run", "memtest") + "/"
-                    + System.getProperty(CLUSTER_PROPERTY + ".host", "1");
-            for (int i = 0; i < args.length; i += 2) {
-                String value = i + 1 < args.length ? args[i + 1] : "";
-                switch (args[i]) {
-                    case "--nodes" -> nodes = number(args[i], value, 1, 16);
-                    case "--memory" -> mebibytes = ByteSize.parseMebibytes(args[i], text(args[i], value), 1 << 20, 1, 1 << 16);
-                    case "--conf" -> conf = text(args[i], value);
-                    case "--threads" -> threads = number(args[i], value, 1, 256);
-                    case "--steps" -> steps = number(args[i], value, 1, 10_000_000);
-                    case "--seed" -> seed = number(args[i], value, 0, 999_999_999);
-                    case "--run" -> run = text(args[i], value);
-                    default -> throw new IllegalArgumentException("unknown argument '" + args[i] + "'");
-                }
-            }
+    }
+
+    @Command(name = "memtest", description = "Allocates, resizes and frees remote memory at random, and checks its contents.",
+            footer = "%nUnder test-cluster/run.sh, --conf and --run are preset.")
+    static final class Flags {
+        @Option(names = "--nodes", paramLabel = "N", description = "memory nodes to start in this process, 1 to 16 (default: 3)")
+        @Between(max = 16)
+        private int nodes = 3;
+
+        @Option(names = "--memory", paramLabel = "SIZE", description = "memory per node, 1m to 64g; MiB without a unit (default: 64)")
+        private String memory = "64";
+
+        @Option(names = "--conf", paramLabel = "FILE", description = "uses the nodes of a cluster.conf or a memcached.conf instead")
+        private String conf = System.getProperty(CLUSTER_PROPERTY + ".conf", "");
+
+        @Option(names = "--threads", paramLabel = "N", description = "threads that use the memory, 1 to 256 (default: 8)")
+        @Between(max = 256)
+        private int threads = 8;
+
+        @Option(names = "--steps", paramLabel = "N", description = "operations per thread, 1 to 10000000 (default: 500)")
+        @Between(max = 10_000_000)
+        private int steps = 500;
+
+        @Option(names = "--seed", paramLabel = "N", description = "the random seed (default: 1)")
+        @Between(min = 0, max = 999_999_999)
+        private int seed = 1;
+
+        // Several hosts exercise the same memory, each under names of its own.
+        @Option(names = "--run", paramLabel = "NAME",
+                description = "a prefix for named memory, so that runs can share nodes (default: memtest/1)")
+        private String run = System.getProperty(CLUSTER_PROPERTY + ".run", "memtest") + "/"
+                + System.getProperty(CLUSTER_PROPERTY + ".host", "1");
+
+        /// @throws IllegalArgumentException saying what is wrong with the command line
+        Options options() {
+            int mebibytes = ByteSize.parseMebibytes("--memory", memory, 1 << 20, 1, 1 << 16);
             return new Options(nodes, mebibytes, conf, threads, steps, seed, run);
-        }
-
-        private static String text(String option, String value) {
-            if (value.isBlank()) {
-                throw new IllegalArgumentException(option + " needs a value");
-            }
-            return value;
-        }
-
-        private static int number(String option, String value, int least, int most) {
-            if (!value.matches("\\d{1,9}") || Integer.parseInt(value) < least || Integer.parseInt(value) > most) {
-                throw new IllegalArgumentException(option + " '" + value + "' is no number from " + least + " to " + most);
-            }
-            return Integer.parseInt(value);
         }
     }
 
@@ -107,16 +94,15 @@ public final class MemTest {
     }
 
     static int run(String[] args, PrintStream out, PrintStream err) throws InterruptedException {
-        if (args.length > 0 && args[0].equals("--help")) {
-            out.print(USAGE);
-            return 0;
-        }
         try {
-            run(Options.parse(args), out);
+            Flags flags = new Flags();
+            if (Arguments.parse(flags, List.of(args), out)) {
+                run(flags.options(), out);
+            }
             return 0;
         } catch (IllegalArgumentException e) {
             err.println("memtest: " + e.getMessage());
-            err.print(USAGE);
+            err.println(Arguments.hint(new Flags()));
             return 2;
         } catch (ExecutionException e) {
             err.println("memtest: " + e.getCause().getMessage());

@@ -150,14 +150,14 @@ final class FaasTest {
     @Tag("long")
     void saysWhatIsWrong() throws Exception {
         Path text = Files.writeString(directory.resolve("text"), "no picture");
-        for (Map.Entry<List<String>, String> wrong : Map.of(List.of("--nonsense"), "unknown option --nonsense", List.of("no-such-file"),
-                "no file that can be read", List.of("a", "b", "c"), "there are 3 files").entrySet()) {
+        for (Map.Entry<List<String>, String> wrong : Map.of(List.of("--nonsense"), "Unknown option", List.of("no-such-file"),
+                "cannot read the file", List.of("a", "b", "c"), "there are 3 files").entrySet()) {
             Process run = start(wrong.getKey().toArray(String[]::new));
             assertThat(output(run)).contains("faas: ", wrong.getValue(), "Usage");
             assertThat(exitCode(run)).isEqualTo(2);
         }
         Process run = start(text.toString());
-        assertThat(output(run)).contains("this is no picture that can be decoded").contains("decode (process ");
+        assertThat(output(run)).contains("the picture's format is unknown").contains("decode (process ");
         assertThat(exitCode(run)).isEqualTo(1);
     }
 

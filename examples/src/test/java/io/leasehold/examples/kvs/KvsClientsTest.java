@@ -221,9 +221,9 @@ final class KvsClientsTest {
     @Test
     @Tag("long")
     void saysWhatIsWrong_commandLine() throws Exception {
-        for (Map.Entry<List<String>, String> wrong : Map.of(List.of("--port", "65536"), "no number from 0 to 65535", List.of("--nonsense"),
-                "unknown argument '--nonsense'", List.of("--node", "a", "--conf", "b"), "leave one out", List.of("--node"),
-                "needs the address").entrySet()) {
+        for (Map.Entry<List<String>, String> wrong : Map.of(List.of("--port", "65536"), "must be from 0 to 65535", List.of("--nonsense"),
+                "Unknown option: '--nonsense'", List.of("--node", "a", "--conf", "b"), "leave one out", List.of("--node"),
+                "parameter for option '--node'").entrySet()) {
             Process process = kvs(wrong.getKey().toArray(String[]::new));
             assertThat(rest(process)).contains("kvs: ", wrong.getValue(), "Usage");
             assertThat(exitCode(process)).isEqualTo(2);

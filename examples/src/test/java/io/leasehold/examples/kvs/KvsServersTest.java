@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.collect.Maps;
 import com.google.common.util.concurrent.Futures;
+import io.leasehold.examples.cli.Arguments;
 import io.leasehold.examples.kvs.KvsServer.Limits;
 import io.leasehold.lease.Cluster;
 import io.leasehold.lease.MemoryNode;
@@ -182,8 +183,14 @@ final class KvsServersTest {
 
     @Test
     void optionsTakeHostPortAndSizes() {
-        assertThat(Kvs.Options.parse("--host db1:11300 --memory 1.5g".split(" ")))
-                .isEqualTo(Kvs.Options.parse("--host db1 --port 11300 --memory 1536".split(" ")))
+        assertThat(parse("--host db1:11300 --memory 1.5g".split(" ")))
+                .isEqualTo(parse("--host db1 --port 11300 --memory 1536".split(" ")))
                 .extracting(Kvs.Options::host, Kvs.Options::port, Kvs.Options::mebibytes).containsExactly("db1", 11_300, 1536);
+    }
+
+    private static Kvs.Options parse(String[] arguments) {
+        Kvs.Flags flags = new Kvs.Flags();
+        Arguments.parse(flags, List.of(arguments), System.out);
+        return flags.options();
     }
 }

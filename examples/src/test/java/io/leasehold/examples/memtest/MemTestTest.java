@@ -79,7 +79,7 @@ final class MemTestTest {
         for (String[] arguments : new String[][] {{"--nodes", "0"}, {"--nonsense"}, {"--conf"}, {"--steps", "x"}}) {
             assertThat(run(arguments)).isEqualTo(2);
         }
-        assertThat(err.toString(StandardCharsets.UTF_8)).contains("memtest: --nodes '0' is no number from 1 to 16",
-                "unknown argument '--nonsense'", "--conf needs a value", "Usage");
+        assertThat(err.toString(StandardCharsets.UTF_8)).contains("memtest: --nodes must be from 1 to 16, not 0",
+                "Unknown option: '--nonsense'", "parameter for option '--conf'", "Usage");
     }
 }

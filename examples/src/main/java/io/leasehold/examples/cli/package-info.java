@@ -1,0 +1,2 @@
+/// The command-line rules that the examples share.
+package io.leasehold.examples.cli;
