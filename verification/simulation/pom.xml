@@ -25,6 +25,12 @@
       <groupId>io.leasehold</groupId>
       <artifactId>leasehold-testkit</artifactId>
     </dependency>
+    <!-- The options and help of bin/leasehold simulate. -->
+    <dependency>
+      <groupId>info.picocli</groupId>
+      <artifactId>picocli</artifactId>
+      <version>${picocli.version}</version>
+    </dependency>
     <!-- @NullMarked and @Nullable in signatures; optional at run time. -->
     <dependency>
       <groupId>org.jspecify</groupId>

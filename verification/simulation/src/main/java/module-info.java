@@ -3,9 +3,12 @@ import org.jspecify.annotations.NullMarked;
 /// Scenarios for whole clusters in virtual time.
 @NullMarked
 module io.leasehold.simulation {
+    requires info.picocli;
     requires io.leasehold.structures;
     requires io.leasehold.testkit;
     requires static transitive org.jspecify;
 
     exports io.leasehold.simulation;
+
+    opens io.leasehold.simulation to info.picocli;
 }

@@ -106,7 +106,7 @@ final class Fleet {
         long startNanos = simulation.elapsedNanos();
         while (!condition.getAsBoolean()) {
             if (simulation.elapsedNanos() - startNanos > TIMEOUT.toNanos()) {
-                throw new AssertionError("waited " + TIMEOUT.toSeconds() + " s in vain until " + what);
+                throw new AssertionError("timed out after " + TIMEOUT.toSeconds() + " s waiting until " + what);
             }
             pass(POLL);
         }

@@ -46,7 +46,7 @@ enum Scenario {
             stage -> new MapScenario(stage, small(), 3).play(3, 1)),
 
     /// The node is killed, and started anew without its memory.
-    RESTART("a node that is killed and started anew", Conditions.USUAL, 60,
+    RESTART("a node that is killed and restarted", Conditions.USUAL, 60,
             stage -> new LeaseScenario(stage).playRestart(3)),
     /// Handles outlive what they were opened for, on a node that has room for three structures.
     LIFECYCLE("structures and named memory are created, resized and destroyed under their users", new Conditions(2 << 20, 512, 0.01), 80,
@@ -102,7 +102,7 @@ enum Scenario {
     /// @throws IllegalArgumentException naming those there are
     static Scenario of(String text) {
         return Arrays.stream(values()).filter(one -> one.text().equals(text)).findFirst().orElseThrow(() ->
-                new IllegalArgumentException("there is no scenario '" + text + "'; there is "
+                new IllegalArgumentException("there is no scenario '" + text + "'; choose one of "
                         + Arrays.stream(values()).map(Scenario::text).collect(Collectors.joining(", "))));
     }
 }

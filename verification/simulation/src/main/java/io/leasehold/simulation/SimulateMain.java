@@ -6,25 +6,49 @@ import io.leasehold.testkit.simulation.TracedLog;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.ParseResult;
 
 /// `bin/leasehold simulate`: plays scenarios from many seeds, and shows the first failure with what led to it.
+@Command(name = "bin/leasehold simulate", abbreviateSynopsis = true, usageHelpWidth = 120,
+        description = "Runs one scenario per seed in virtual time, and checks the responses that clients got.")
 public final class SimulateMain {
     private static final long SEEDS = 1_000;
     private static final int CLIENTS = 4;
     private static final long PROGRESS_NANOS = 1_000_000_000;
     private static final List<String> SCENARIO_OPTIONS = List.of("--scenario", "--seeds", "--from", "--plant", "--faults", "--twice");
 
-    private final List<Scenario> scenarios = new ArrayList<>(List.of(Scenario.values()));
+    @Option(names = "--scenario", paramLabel = "NAME", description = "runs only this scenario (default: all in turn)")
+    private @Nullable Scenario only;
+
+    @Option(names = "--from", paramLabel = "SEED", description = "the first seed (default: 0)")
     private long first;
+
+    @Option(names = "--seeds", paramLabel = "N", description = "how many seeds to run (default: 1000)")
     private long seeds = SEEDS;
+
+    @Option(names = "--nodes", paramLabel = "N", description = "counts the costs of a cluster of 4 to 1023 nodes instead; --seed applies")
     private int nodes;
+
+    @Option(names = "--clients", paramLabel = "N", description = "clients for --nodes (default: 4); nodes times clients is at most 4096")
     private int clients = CLIENTS;
+
+    @Option(names = "--faults", description = "injects each known fault in turn, and prints how many seeds it takes to detect it")
     private boolean faults;
+
+    @Option(names = "--twice", description = "runs each seed twice, and fails if the runs differ")
     private boolean twice;
+
+    @Option(names = "--plant", paramLabel = "FAULT", description = "injects this fault into the library; --faults prints the names")
     private @Nullable Fault planted;
+
+    @Option(names = {"-h", "--help"}, usageHelp = true, description = "shows this text")
+    private boolean wantsHelp;
 
     private SimulateMain() {
     }
@@ -34,11 +58,12 @@ public final class SimulateMain {
         SimulateMain simulate = new SimulateMain();
         try {
             if (!simulate.understands(arguments)) {
-                usage();
                 return;
             }
-        } catch (IllegalArgumentException e) {
-            System.err.println("leasehold simulate: " + e.getMessage() + "; see --help");
+        } catch (IllegalArgumentException | ParameterException e) {
+            // A converter's own message names the choices.
+            Throwable reason = e.getCause() instanceof IllegalArgumentException cause ? cause : e;
+            System.err.println("leasehold simulate: " + reason.getMessage() + "; see --help");
             System.exit(2);
         }
         System.exit(Rewriter.isPresent() ? simulate.run() : simulate.inSimulationJvm(arguments));
@@ -55,85 +80,41 @@ public final class SimulateMain {
         }
     }
 
+    @Option(names = "--seed", paramLabel = "SEED", description = "runs only this seed")
+    private void seed(long seed) {
+        first = seed;
+        seeds = 1;
+    }
+
+    /// Returns false if it has printed the help.
     private boolean understands(String[] arguments) {
-        for (int i = 0; i < arguments.length; i++) {
-            String option = arguments[i];
-            switch (option) {
-                case "--help" -> {
-                    return false;
-                }
-                case "--faults" -> faults = true;
-                case "--twice" -> twice = true;
-                case "--scenario", "--seed", "--seeds", "--from", "--plant", "--nodes", "--clients" -> {
-                    if (++i == arguments.length) {
-                        throw new IllegalArgumentException(option + " needs a value");
-                    }
-                    set(option, arguments[i]);
-                }
-                default -> throw new IllegalArgumentException("unknown option " + option);
+        CommandLine parser = new CommandLine(this).setExpandAtFiles(false).setOverwrittenOptionsAllowed(true)
+                .registerConverter(Scenario.class, Scenario::of).registerConverter(Fault.class, Fault::of);
+        ParseResult given = parser.parseArgs(arguments);
+        if (wantsHelp) {
+            parser.usage(System.out);
+            System.out.println("\nScenarios:");
+            for (Scenario scenario : Scenario.values()) {
+                System.out.printf("  %-12s %s%n", scenario.text(), scenario.about);
             }
+            return false;
         }
-        List<String> given = List.of(arguments);
-        if (nodes == 0 ? given.contains("--clients") : given.stream().anyMatch(SCENARIO_OPTIONS::contains)) {
-            throw new IllegalArgumentException("--clients needs --nodes, which takes no other option than that and --seed");
+        if (given.hasMatchedOption("--nodes")) {
+            if (SCENARIO_OPTIONS.stream().anyMatch(given::hasMatchedOption)) {
+                throw new IllegalArgumentException("--nodes runs no scenario, so combine it only with --clients and --seed");
+            }
+            within("--nodes", nodes, ScaleRun.NODES_MIN, ScaleRun.NODES_MAX);
+            within("--clients", clients, 1, ScaleRun.CLIENTS_MAX);
+            within("--nodes times --clients", (long) nodes * clients, 0, ScaleRun.SESSIONS_MAX);
+        } else if (given.hasMatchedOption("--clients")) {
+            throw new IllegalArgumentException("--clients needs --nodes");
         }
-        within("--nodes times --clients", (long) nodes * clients, 0, ScaleRun.SESSIONS_MAX);
         return true;
     }
 
-    private void set(String option, String value) {
-        if (option.equals("--scenario")) {
-            scenarios.clear();
-            scenarios.add(Scenario.of(value));
-            return;
-        }
-        if (option.equals("--plant")) {
-            planted = Fault.of(value);
-            return;
-        }
-        long number;
-        try {
-            number = Long.parseLong(value);
-        } catch (NumberFormatException e) {
-            throw new IllegalArgumentException(option + " needs a number, not '" + value + "'", e);
-        }
-        switch (option) {
-            case "--seeds" -> seeds = number;
-            case "--nodes" -> nodes = within(option, number, ScaleRun.NODES_MIN, ScaleRun.NODES_MAX);
-            case "--clients" -> clients = within(option, number, 1, ScaleRun.CLIENTS_MAX);
-            default -> {
-                first = number;
-                seeds = option.equals("--seed") ? 1 : seeds;
-            }
-        }
-    }
-
-    private static int within(String option, long number, int least, int most) {
+    private static void within(String option, long number, int least, int most) {
         if (number < least || number > most) {
-            throw new IllegalArgumentException(option + " " + number + " is outside " + least + " to " + most);
-        }
-        return (int) number;
-    }
-
-    private static void usage() {
-        System.out.println("""
-                Usage: bin/leasehold simulate [OPTION...]
-
-                Plays scenarios in virtual time, one for each seed, and checks what clients were answered.
-
-                  --seeds N         how many seeds (1000)
-                  --from S          the first of them (0)
-                  --seed S          only this one
-                  --scenario NAME   only this scenario; without it they take turns
-                  --twice           each seed twice, and fails if it does not go the same way
-                  --plant FAULT     with something wrong in the library, as --faults calls it
-                  --faults          plants faults into the library, one after the other, and tells after how many seeds each is found
-                  --nodes N         plays no scenario, but counts what a cluster of 4 to 1023 nodes costs; --seed applies
-                  --clients N       how many clients that cluster has (4); nodes times clients is at most 4096
-
-                Scenarios:""");
-        for (Scenario scenario : Scenario.values()) {
-            System.out.printf("  %-12s %s%n", scenario.text(), scenario.about);
+            throw new IllegalArgumentException(option + " must be from " + least + " to " + most + ", not " + number);
         }
     }
 
@@ -153,6 +134,7 @@ public final class SimulateMain {
     }
 
     private int playAll() {
+        List<Scenario> scenarios = only == null ? List.of(Scenario.values()) : List.of(only);
         long start = System.nanoTime();
         long shown = start;
         long operations = 0;
@@ -164,7 +146,7 @@ public final class SimulateMain {
                 return 1;
             }
             if (twice && Play.of(play.scenario(), seed).simulation().fingerprint() != play.simulation().fingerprint()) {
-                System.out.println("\nseed " + seed + " of " + play.scenario().text() + " went another way the second time");
+                System.out.println("\nseed " + seed + " of " + play.scenario().text() + " is not deterministic: its two runs differ");
                 return 1;
             }
             long now = System.nanoTime();
@@ -193,7 +175,7 @@ public final class SimulateMain {
             System.out.printf("%-36s %-10s %5d seeds  %s%n", fault.text(), fault.scenario.text(), tries, found);
             missed += caught == null ? 1 : 0;
         }
-        System.out.printf("%d planted faults were not found%n", missed);
+        System.out.printf("%d injected faults were not found%n", missed);
         return missed == 0 ? 0 : 1;
     }
 }

@@ -200,7 +200,7 @@ final class Stage {
         long pause = LOOK_MIN_NANOS;
         while (!condition.getAsBoolean()) {
             if (simulation.elapsedNanos() > end) {
-                throw new AssertionError("waited " + PATIENCE_NANOS / 1_000_000_000 + " s in vain for " + what);
+                throw new AssertionError("timed out after " + PATIENCE_NANOS / 1_000_000_000 + " s waiting for " + what);
             }
             LockSupport.parkNanos(pause);
             pause = Math.min(2 * pause, LOOK_MAX_NANOS);

@@ -81,7 +81,7 @@ final class SimulationTest {
     @Tag("long")
     void leaksAreFound() throws Exception {
         assertThat(simulate(0, "--faults", "--plant", "a window leaks", "--seeds", "5")).contains("left behind");
-        assertThat(simulate(0, "--faults", "--plant", "a range stays locked", "--seeds", "5")).contains("0 planted faults were not found");
+        assertThat(simulate(0, "--faults", "--plant", "a range stays locked", "--seeds", "5")).contains("0 injected faults were not found");
     }
 
     @Test
