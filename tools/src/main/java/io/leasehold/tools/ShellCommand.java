@@ -21,6 +21,7 @@ final class ShellCommand implements Callable<Integer> {
     private CommandSpec spec = CommandSpec.create();
 
     @Override
+    @SuppressWarnings("SystemConsoleNull") // Since JDK 25 there is again no console without a terminal.
     public Integer call() throws IOException {
         try (Nodes.Connection connection = nodes.connect()) {
             Interpreter interpreter = new Interpreter(new Nodes.Shared(nodes, connection), spec.commandLine());

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import picocli.CommandLine;
 
 /// Lists what a script can say to the command line of one version.
@@ -32,7 +33,10 @@ final class Commands {
         LAUNCHER_CASE.matcher(Files.readString(root.resolve("bin/leasehold"))).results()
                 .flatMap(match -> Splitter.on(" | ").splitToStream(match.group(1))).forEach(name -> found.add("bin/leasehold " + name));
         // Reading the source spares the compilation of the examples.
-        addFlags("demo", Files.readString(root.resolve("examples/src/main/java/io/leasehold/examples/WordCount.java")), found);
+        Path examples = root.resolve("examples/src/main/java/io/leasehold/examples");
+        for (Path source : Stream.of("WordCount.java", "cli/Arguments.java").map(examples::resolve).filter(Files::exists).toList()) {
+            addFlags("demo", Files.readString(source), found);
+        }
         try (URLClassLoader classes = loader(classPath)) {
             addFlags("node", usage(classes.loadClass("io.leasehold.lease.NodeArguments")), found);
             addFlags("probe", usage(classes.loadClass("io.leasehold.rdma.ProbeMain")), found);

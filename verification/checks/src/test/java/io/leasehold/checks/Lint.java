@@ -48,9 +48,8 @@ final class Lint {
     }
 
     static List<String> check(List<Path> sources, String classPath, String checks) throws IOException {
-        // As warnings, the findings of one file do not keep the others from being checked. No class is written.
-        return Javac.compile(sources, classPath, Project.MODULE.resolve("target"), "-implicit:none", "-XDcompilePolicy=simple",
-                "--should-stop=ifError=FLOW", "--should-stop=ifNoError=FLOW", "-processorpath", Project.CLASS_PATH,
-                "-Xplugin:ErrorProne -XepAllErrorsAsWarnings " + checks);
+        // As warnings, the findings of one file do not keep the others from being checked.
+        return Javac.analyse(sources, classPath, "-XDcompilePolicy=simple", "--should-stop=ifError=FLOW", "-processorpath",
+                Project.CLASS_PATH, "-Xplugin:ErrorProne -XepAllErrorsAsWarnings " + checks);
     }
 }

@@ -2,6 +2,7 @@ package io.leasehold.checks;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,8 +30,15 @@ final class LintTest {
         }
     }
 
+    @Test
+    void aSourceOnTheClassPathIsNotChecked() throws IOException {
+        Files.writeString(Files.createDirectory(scratch.resolve("old")).resolve("Old.java"),
+                "package old; public class Old { private int unread; }");
+        assertThat(lintSample("private old.Old held;", Lint.TEST_CHECKS)).singleElement().asString().contains("'held'");
+    }
+
     private List<String> lintSample(String member, String checks) throws IOException {
         Path sample = Files.writeString(scratch.resolve("Sample.java"), "package io.leasehold.sample; class Sample { " + member + " }");
-        return Lint.check(List.of(sample), Project.CLASS_PATH, checks);
+        return Lint.check(List.of(sample), scratch + File.pathSeparator + Project.CLASS_PATH, checks);
     }
 }

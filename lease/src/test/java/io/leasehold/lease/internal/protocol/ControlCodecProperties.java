@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import io.leasehold.lease.AccessPolicy.Kind;
 import io.leasehold.lease.LeaseMode;
 import io.leasehold.lease.NameEntry;
+import io.leasehold.lease.internal.names.Clients;
 import io.leasehold.lease.internal.names.Listing;
 import io.leasehold.lease.internal.protocol.ControlMessage.Failed;
 import io.leasehold.lease.internal.protocol.ControlMessage.LeaseKey;
@@ -169,7 +170,7 @@ final class ControlCodecProperties {
         List<Arbitrary<ControlMessage>> all = Stream.of(ControlMessage.Request.class, ControlMessage.Reply.class)
                 .flatMap(kind -> Arrays.stream(kind.getPermittedSubclasses()))
                 .map(type -> records(type).map(ControlMessage.class::cast)).toList();
-        assertThat(all).hasSize(61);
+        assertThat(all).hasSize(63);
         return Arbitraries.integers().between(0, all.size() - 1).flatMap(all::get);
     }
 
@@ -213,7 +214,8 @@ final class ControlCodecProperties {
             Class<?> element = (Class<?>) ((ParameterizedType) generic).getActualTypeArguments()[0];
             return (element == Long.class ? values(Long.class, element) : records(element)).list()
                     .ofMaxSize(element == NameEntry.class ? ControlCodec.NAMES_MAX
-                            : element == Listing.class ? RosterCodec.LISTINGS_MAX : 20).asGeneric();
+                            : element == Listing.class ? RosterCodec.LISTINGS_MAX
+                            : element == Clients.Client.class ? ClientsCodec.CLIENTS_MAX : 20).asGeneric();
         }
         throw new AssertionError("no values of " + type);
     }
