@@ -66,7 +66,7 @@ import org.jspecify.annotations.Nullable;
 public final class ReplicationNode implements DurableNode {
     private static final System.Logger LOG = System.getLogger(ReplicationNode.class.getName());
     private static final Duration ROUND = Duration.ofMillis(100);
-    private static final Duration IDLE_ROUND = Duration.ofSeconds(20);
+    private static final Duration IDLE_ROUND = Duration.ofSeconds(5);
     private static final Duration STARTING_ROUND = Duration.ofMillis(10);
     private static final int ROUNDS_PER_POLL = 5;
     private static final Duration KEEPER_TIMEOUT = Duration.ofSeconds(3);

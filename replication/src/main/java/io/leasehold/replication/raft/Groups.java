@@ -61,7 +61,7 @@ public final class Groups implements AutoCloseable {
     /// Ratis does not tell when a single group has started.
     private static final Duration START_POLL = Duration.ofMillis(10);
     /// Longer than the keeper of an idle node rests.
-    private static final long SOON_MICROS = 25_000_000;
+    private static final long SOON_MICROS = 7_000_000;
     private static final Duration RESIGN_TIMEOUT = Duration.ofSeconds(2);
     /// A follower gets the leadership only if it lacks fewer entries, since the group takes no writes until it has them.
     private static final long HANDOVER_LAG_MAX = 64;
