@@ -147,14 +147,14 @@ final class MembersCommandTest {
         assertFails(run("members", "remove", "0", "--wait", "-1", "--node", node), 2, "--wait -1");
         assertFails(run("members", "add", "0", addresses.get(1), "--node", node), 2, "is a member already");
         assertFails(run("members", "add", "1", "nonsense", "--node", node), 2, "host:port");
-        assertFails(run("members", "list"), 2, "--node ADDRESS");
+        assertFails(run("members", "list", "--node", ""), 2, "HOST:PORT");
         assertThat(WatchMain.commandLine().setErr(new PrintWriter(new StringWriter())).execute("members")).isEqualTo(2);
     }
 
     @Tag("long")
     @Test
     void withoutAClusterTheReasonIsGiven() {
-        assertFails(list(), 1, "no durable node answers");
+        assertFails(list(), 1, "no durable node responds");
         try (MemoryNode node = MemoryNode.start(NodeOptions.ofMemory(16 << 20))) {
             assertFails(run("members", "list", "--node", node.address().toString()), 1, "without --data");
         }
