@@ -1,6 +1,5 @@
 package io.leasehold.replication;
 
-import com.google.common.collect.Comparators;
 import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.replication.disk.DataDirectory;
 import io.leasehold.replication.raft.Activity;
@@ -27,8 +26,6 @@ final class Watchdog implements AutoCloseable {
     /// An idle node syncs so often, to notice a disk that hangs.
     private static final int ROUNDS_PER_PROBE = 10;
     private static final int ELECTION_TIMEOUTS_PER_SCRUB = 20;
-    /// An idle node writes no file, so it scrubs only at one of so many turns.
-    private static final int IDLE_TURNS_PER_SCRUB = 3;
     /// The pause after a scrub is also at least so many times as long as the shorter of the last two took. A single one may have
     /// waited for class loading or a slow sync.
     private static final int SCRUB_PAUSES = 200;
@@ -42,9 +39,6 @@ final class Watchdog implements AutoCloseable {
     private final Consumer<Throwable> onFailure;
     private final CountDownLatch closed = new CountDownLatch(1);
     private long syncRounds;
-    private long idleScrubTurns;
-    private long scrubNanos;
-    private long earlierScrubNanos;
 
     Watchdog(DataDirectory data, Supplier<Optional<Groups>> groups, Health health, Timeouts timeouts, LongSupplier clock,
             Activity activity, Consumer<Throwable> onFailure) {
@@ -59,17 +53,22 @@ final class Watchdog implements AutoCloseable {
 
     /// @param control asks the control thread, and returns whether that has responded
     void start(BooleanSupplier control) {
-        repeat("watchdog", () -> ROUND, this::judge);
-        repeat("control-probe", () -> ROUND.multipliedBy(ROUNDS_PER_PROBE), () -> health.probeControlThread(control));
-        repeat("watermarks", () -> ROUND, this::syncWatermarks);
-        repeat("scrub", this::scrubPause, this::scrub);
+        repeat("watchdog", ROUND, 0, this::judge);
+        repeat("control-probe", ROUND.multipliedBy(ROUNDS_PER_PROBE), 0, () -> health.probeControlThread(control));
+        repeat("watermarks", ROUND, 0, this::syncWatermarks);
+        repeat("scrub", timeouts.election().multipliedBy(ELECTION_TIMEOUTS_PER_SCRUB), SCRUB_PAUSES, this::scrub);
     }
 
-    private void repeat(String name, Supplier<Duration> pause, CheckedRunnable<IOException> step) {
+    private void repeat(String name, Duration pause, int pausesPerRun, CheckedRunnable<IOException> step) {
         Threads.daemon("leasehold-" + name + "-" + data.identity().node()).start(() -> {
             try {
-                while (!closed.await(pause.get().toNanos(), TimeUnit.NANOSECONDS)) {
+                long nanos = 0;
+                long earlierNanos = 0;
+                while (!closed.await(Math.max(pause.toNanos(), Math.min(nanos, earlierNanos) * pausesPerRun), TimeUnit.NANOSECONDS)) {
+                    long startNanos = clock.getAsLong();
                     step.run();
+                    earlierNanos = nanos;
+                    nanos = clock.getAsLong() - startNanos;
                 }
             } catch (InterruptedException | IOException | RuntimeException | Error e) {
                 onFailure.accept(e);
@@ -90,20 +89,9 @@ final class Watchdog implements AutoCloseable {
         groups.get().ifPresent(all -> all.syncWatermarks(isProbe, health::watchDisk, health::probeDisk));
     }
 
-    private Duration scrubPause() {
-        return Comparators.max(timeouts.election().multipliedBy(ELECTION_TIMEOUTS_PER_SCRUB),
-                Duration.ofNanos(Math.min(scrubNanos, earlierScrubNanos) * SCRUB_PAUSES));
-    }
-
     private void scrub() throws IOException {
-        if (activity.isIdle() && ++idleScrubTurns % IDLE_TURNS_PER_SCRUB != 0) {
-            return;
-        }
-        long startNanos = clock.getAsLong();
         data.mendIdentity();
         groups.get().ifPresent(Groups::scrub);
-        earlierScrubNanos = scrubNanos;
-        scrubNanos = clock.getAsLong() - startNanos;
     }
 
     @Override
