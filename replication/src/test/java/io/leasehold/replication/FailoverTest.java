@@ -26,6 +26,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -117,6 +118,10 @@ final class FailoverTest {
             Await.until(LONG, "four election timeouts have passed without one",
                     () -> System.nanoTime() - lastNanos.get() > 4 * NodeSettings.DEFAULTS.electionTimeout().toNanos());
             long quietNanos = lastNanos.get();
+            for (String thread : List.of("StateMachineUpdater", "LogAppenderDefault")) {
+                Await.until(LONG, thread + " waits for a Wakeup", () -> Thread.getAllStackTraces().values().stream().map(Arrays::toString)
+                        .anyMatch(stack -> stack.contains(thread) && stack.contains("Wakeup.await")));
+            }
             try (Leasehold other = cluster.connect()) {
                 other.map("map", Codec.INT, Codec.BYTES).open().put(0, new byte[0]);
             }

@@ -19,7 +19,7 @@ public final class Activity {
         lastNanos = clock.getAsLong();
     }
 
-    public boolean isIdle() {
+    boolean isIdle() {
         return clock.getAsLong() - lastNanos > AFTERMATH_NANOS;
     }
 

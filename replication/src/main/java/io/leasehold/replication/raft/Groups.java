@@ -146,7 +146,9 @@ public final class Groups implements AutoCloseable {
     }
 
     private void serve(int group) throws IOException {
-        running.put(group, Running.start(group, server.getDivision(Names.group(group)), data.root(), hasForgotten(group), peers, node));
+        RaftServer.Division division = server.getDivision(Names.group(group));
+        Wakeup.install(division);
+        running.put(group, Running.start(group, division, data.root(), hasForgotten(group), peers, node));
         startedNanos = node.clock().getAsLong();
     }
 

@@ -74,6 +74,7 @@ public final class Transport implements RaftServerRpc {
                 @Override
                 public LogAppender newLogAppender(RaftServer.Division server, LeaderState leader, FollowerInfo follower) {
                     LogAppender appender = ServerFactory.super.newLogAppender(server, leader, follower);
+                    Wakeup.install(appender);
                     transport.heartbeats.add(appender);
                     return appender;
                 }
