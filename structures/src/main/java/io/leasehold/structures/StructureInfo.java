@@ -57,7 +57,7 @@ public final class StructureInfo {
             return Kind.OBJECT;
         }
         return Stream.of(Kind.values()).filter(kind -> kind.toString().equals(type())).findAny()
-                .orElse(description.type().equals(ArenaType.TYPE) ? Kind.MEMORY : Kind.OTHER);
+                .orElseGet(() -> description.type().equals(ArenaType.TYPE) ? Kind.MEMORY : Kind.OTHER);
     }
 
     /// What it is: `map`, `queue`, `work-queue`, `counter`, `memory`, `lock`, `arena`, `object`, `sorted-map`, `cache`, `priority-queue`,

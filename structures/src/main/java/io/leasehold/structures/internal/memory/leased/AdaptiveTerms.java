@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /// Lease terms that double while operations are too slow for them, as on an overloaded machine, and then return step by step. Without
 /// that, each attempt would lose its leases before it ends. Thread-safe.
@@ -20,7 +20,7 @@ final class AdaptiveTerms implements Supplier<LeaseTerms> {
 
     AdaptiveTerms(LeaseTerms usual, Duration maxTerm, LongSupplier clock) {
         this.clock = clock;
-        steps = IntStream.rangeClosed(0, DOUBLINGS_MAX).mapToObj(step -> usual.times(1 << step).within(maxTerm)).toList();
+        steps = Stream.iterate(usual, LeaseTerms::doubled).limit(DOUBLINGS_MAX + 1).map(step -> step.within(maxTerm)).toList();
     }
 
     @Override

@@ -27,9 +27,10 @@ public record LeaseTerms(Duration term, Duration chunkLife, Duration blockLife, 
                 shorter(exclusiveLife, maxTerm), sharesIndex);
     }
 
-    LeaseTerms times(int factor) {
-        return new LeaseTerms(term.multipliedBy(factor), chunkLife.multipliedBy(factor), blockLife.multipliedBy(factor),
-                exclusiveLife.multipliedBy(factor), sharesIndex);
+    LeaseTerms doubled() {
+        // Duration.multipliedBy would initialise BigDecimal, which delays the first handle.
+        return new LeaseTerms(term.plus(term), chunkLife.plus(chunkLife), blockLife.plus(blockLife), exclusiveLife.plus(exclusiveLife),
+                sharesIndex);
     }
 
     private static Duration shorter(Duration life, Duration maxTerm) {
