@@ -14,8 +14,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -25,17 +25,39 @@ import picocli.CommandLine.Spec;
 /// What the commands on structures share: the options that lead to the nodes, and the two forms of output.
 final class Client {
     @Mixin
-    private final Nodes nodes = new Nodes();
+    private final Nodes nodes;
 
     @Option(names = "--json", description = "prints a JSON object on each line, for programs")
     private boolean json;
 
-    @Spec(Spec.Target.MIXEE)
-    private CommandSpec spec = CommandSpec.create();
+    private Supplier<Output> output;
+
+    /// Where a command prints.
+    record Output(String command, PrintWriter out, PrintWriter err) {
+    }
 
     /// A command's work with a connected client.
     interface Work {
         ExitStatus with(Leasehold client) throws IOException, InterruptedException;
+    }
+
+    /// For picocli, which sets the options and the output.
+    Client() {
+        nodes = new Nodes();
+        output = () -> {
+            throw new IllegalStateException("picocli has not set the command");
+        };
+    }
+
+    Client(Nodes nodes, boolean json, Output output) {
+        this.nodes = nodes;
+        this.json = json;
+        this.output = () -> output;
+    }
+
+    @Spec(Spec.Target.MIXEE)
+    void setCommand(CommandSpec spec) {
+        output = () -> new Output(spec.name(), spec.commandLine().getOut(), spec.commandLine().getErr());
     }
 
     int run(Work work) throws IOException, InterruptedException {
@@ -72,7 +94,7 @@ final class Client {
     }
 
     boolean namesNodes() {
-        return Stream.of("--node", "--conf").anyMatch(spec.commandLine().getParseResult()::hasMatchedOption);
+        return nodes.areNamed();
     }
 
     boolean isJson() {
@@ -118,7 +140,7 @@ final class Client {
     ///
     /// @throws UncheckedIOException if nobody reads any more, so that a scan into a closed pipe ends
     void println(String line) {
-        PrintWriter out = spec.commandLine().getOut();
+        PrintWriter out = output.get().out();
         out.println(line);
         if (out.checkError()) {
             throw new UncheckedIOException("the standard output is closed or full", new IOException());
@@ -127,7 +149,8 @@ final class Client {
 
     /// Tells the person something beside the output.
     void note(String text) {
-        spec.commandLine().getErr().println(spec.name() + ": " + Terminal.harmless(text));
-        spec.commandLine().getErr().flush();
+        Output to = output.get();
+        to.err().println(to.command() + ": " + Terminal.harmless(text));
+        to.err().flush();
     }
 }

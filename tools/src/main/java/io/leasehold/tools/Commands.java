@@ -5,7 +5,6 @@ import com.google.common.collect.Maps;
 import io.leasehold.rdma.text.TimeSpan;
 import io.leasehold.tools.version.Version;
 import java.lang.reflect.AnnotatedElement;
-import java.nio.file.NoSuchFileException;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.Map;
@@ -72,16 +71,8 @@ final class Commands {
         }
     }
 
-    /// What a person did wrong, or a node that is not there, needs no stack trace.
     static int report(Exception failure, CommandLine command) {
         String name = command.getCommandSpec().qualifiedName().substring(command.getCommandSpec().root().name().length()).strip();
-        String message = switch (failure) {
-            case NoSuchFileException missing -> missing.getFile() + ": no such file or directory";
-            case java.nio.file.AccessDeniedException denied -> denied.getFile() + ": permission denied";
-            case InterruptedException _ -> "interrupted";
-            default -> Objects.requireNonNullElse(failure.getMessage(), failure.toString());
-        };
-        command.getErr().println(name + ": " + Terminal.harmless(message));
-        return ExitStatus.of(failure).code;
+        return ExitStatus.report(failure, name, command.getErr());
     }
 }

@@ -4,8 +4,11 @@ import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NoSuchNameException;
+import java.io.PrintWriter;
+import java.nio.file.NoSuchFileException;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.Stream;
 
 /// How a command ends. Scripts rely on the codes.
@@ -36,6 +39,18 @@ enum ExitStatus {
             case IllegalArgumentException _ -> USAGE;
             default -> FAILED;
         };
+    }
+
+    /// Prints a failure, and returns its code. What a person did wrong, or a node that is not there, needs no stack trace.
+    static int report(Exception failure, String command, PrintWriter err) {
+        String message = switch (failure) {
+            case NoSuchFileException missing -> missing.getFile() + ": no such file or directory";
+            case java.nio.file.AccessDeniedException denied -> denied.getFile() + ": permission denied";
+            case InterruptedException _ -> "interrupted";
+            default -> Objects.requireNonNullElse(failure.getMessage(), failure.toString());
+        };
+        err.println(command + ": " + Terminal.harmless(message));
+        return of(failure).code;
     }
 
     /// For the help.

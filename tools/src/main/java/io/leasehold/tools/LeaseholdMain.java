@@ -14,6 +14,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import picocli.AutoComplete;
 import picocli.CommandLine;
@@ -28,20 +29,20 @@ import picocli.CommandLine.Spec;
 public final class LeaseholdMain implements Callable<Integer> {
     /// Programs that parse their own arguments, because they also run without this module.
     private static final List<Program> PROGRAMS = List.of(
-            new Program("node", NodeMain.class.getName(), "Runs a memory node.", NodeMain.options()),
-            new Program("demo", "io.leasehold.examples.WordCount", "Counts the words of a book with several processes.", List.of()),
+            new Program("node", NodeMain.class.getName(), "Runs a memory node.", NodeMain::options),
+            new Program("demo", "io.leasehold.examples.WordCount", "Counts the words of a book with several processes.", List::of),
             new Program("probe", "io.leasehold.rdma.ProbeMain", "Tries whether an RDMA device can enforce leases.",
-                    List.of("--device DEVICE")));
+                    () -> List.of("--device DEVICE")));
 
     @Spec
     private CommandSpec spec = CommandSpec.create();
 
     /// @param options for completion, each with the label of its value if it takes one
-    private record Program(String name, String mainClass, String description, List<String> options) {
+    private record Program(String name, String mainClass, String description, Supplier<List<String>> options) {
         CommandSpec spec() {
             CommandSpec command = CommandSpec.create().name(name);
             command.usageMessage().description(description);
-            for (String option : options) {
+            for (String option : options.get()) {
                 List<String> words = Splitter.on(' ').splitToList(option);
                 command.addOption(OptionSpec.builder(words.getFirst()).type(words.size() == 1 ? boolean.class
                         : Set.of("FILE", "DIR").contains(words.getLast()) ? Path.class : String.class).build());
@@ -73,7 +74,8 @@ public final class LeaseholdMain implements Callable<Integer> {
         }
         // System.out would hide that a pipe has been closed.
         PrintWriter out = new PrintWriter(new FileOutputStream(FileDescriptor.out), true, UTF_8);
-        return commandLineFor(arguments).setOut(out).execute(arguments);
+        return PlainCommand.run(List.of(arguments), out, new PrintWriter(System.err, true, System.err.charset()))
+                .orElseGet(() -> commandLineFor(arguments).setOut(out).execute(arguments));
     }
 
     /// Knows only the command that the arguments name, if they name one. Reading the options of all takes longer than most commands run.

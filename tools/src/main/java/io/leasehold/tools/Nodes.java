@@ -12,6 +12,7 @@ import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.EndpointAddress;
+import io.leasehold.rdma.Link;
 import io.leasehold.rdma.MemcachedConf;
 import io.leasehold.rdma.Rendezvous;
 import io.leasehold.rdma.Tls;
@@ -22,6 +23,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -52,27 +54,27 @@ final class Nodes {
     private @Nullable Path conf;
 
     @Option(names = "--cluster", paramLabel = "ID", order = HELP_ORDER,
-            description = "the name of the cluster in that memcached (default: ${DEFAULT-VALUE})", defaultValue = "leasehold")
-    private String cluster = "";
+            description = "the name of the cluster in that memcached (default: ${DEFAULT-VALUE})")
+    private String cluster = "leasehold";
 
     @Option(names = "--numbers", paramLabel = "N", order = HELP_ORDER,
-            description = "searches it for node numbers below N, up to " + NODES_MAX + " (default: ${DEFAULT-VALUE})",
-            defaultValue = "64")
-    private int numbers;
+            description = "searches it for node numbers below N, up to " + NODES_MAX + " (default: ${DEFAULT-VALUE})")
+    private int numbers = 64;
 
     @Option(names = "--device", paramLabel = "DEVICE", order = HELP_ORDER,
-            description = "soft, verbs or verbs:NAME, to connect through (default: what the node has)", defaultValue = "")
+            description = "soft, verbs or verbs:NAME, to connect through (default: what the node has)")
     private String device = "";
 
     @Option(names = "--timeout", paramLabel = "SECONDS", order = HELP_ORDER,
-            description = "how long a node may take to respond, 1 to 600 (default: ${DEFAULT-VALUE})", defaultValue = "3")
-    private int timeoutSeconds;
+            description = "how long a node may take to respond, 1 to 600 (default: ${DEFAULT-VALUE})")
+    private int timeoutSeconds = 3;
 
     @Mixin
     private final Credentials credentials = new Credentials();
 
+    /// Null for a [PlainCommand].
     @Spec(Spec.Target.MIXEE)
-    private CommandSpec spec = CommandSpec.create();
+    private @Nullable CommandSpec spec;
 
     /// The root of the commands in a shell, which all use its nodes.
     @Command(name = "")
@@ -93,8 +95,25 @@ final class Nodes {
         }
     }
 
+    /// The values of `--node`, and the defaults of the other options.
+    static Nodes of(List<String> given) {
+        Nodes nodes = new Nodes();
+        nodes.given = given;
+        return nodes;
+    }
+
     Optional<Shared> shell() {
-        return spec.commandLine().getCommandSpec().root().userObject() instanceof Shared shared ? Optional.of(shared) : Optional.empty();
+        return spec != null && spec.commandLine().getCommandSpec().root().userObject() instanceof Shared shared ? Optional.of(shared)
+                : Optional.empty();
+    }
+
+    boolean areNamed() {
+        return conf != null || hasNodeOption();
+    }
+
+    /// Picocli makes an empty list of `--node ""`.
+    private boolean hasNodeOption() {
+        return !given.isEmpty() || (spec != null && spec.commandLine().getParseResult().hasMatchedOption("--node"));
     }
 
     /// The addresses of `--node`, or else those of the variable, or else the local node, each with its port.
@@ -108,7 +127,7 @@ final class Nodes {
     }
 
     private List<String> addresses() {
-        if (given.isEmpty() && spec.commandLine().getParseResult().hasMatchedOption("--node")) {
+        if (given.isEmpty() && hasNodeOption()) {
             return addresses(List.of(""), null);
         }
         return conf != null && given.isEmpty() ? List.of() : addresses(given, System.getenv(VARIABLE));
@@ -116,6 +135,21 @@ final class Nodes {
 
     /// Connects to the one node, or to the cluster of several or of a file.
     Connection connect() {
+        // Setting shared memory up takes longer than the few round trips of a plain command.
+        if (spec == null && addresses().size() == 1) {
+            try {
+                return connect(usual -> usual.withLinks(Link.LOCAL, Link.TCP));
+            } catch (NodeUnavailableException e) {
+                // The handshake has no code of its own for a node without TCP.
+                if (!String.valueOf(Throwables.getRootCause(e).getMessage()).contains("no link in common")) {
+                    throw e;
+                }
+            }
+        }
+        return connect(UnaryOperator.identity());
+    }
+
+    private Connection connect(UnaryOperator<DeviceOptions> links) {
         check();
         List<String> addresses = addresses();
         Preconditions.checkArgument(conf == null || addresses.isEmpty(), "give either --conf or --node");
@@ -125,13 +159,12 @@ final class Nodes {
             String provider = found == null ? EndpointAddress.parse(addresses.getFirst()).provider()
                     : found.members().stream().map(member -> member.address().provider()).findFirst().orElse("soft");
             Tls tls = credentials.tls();
-            SessionOptions options = credentials.options(tls, "").withDevice(DeviceOptions.parse(device.isEmpty() ? provider : device))
-                    .withSpareQueuePairs(1);
+            SessionOptions options = credentials.options(tls, "").withSpareQueuePairs(1)
+                    .withDevice(links.apply(DeviceOptions.parse(device.isEmpty() ? provider : device)));
             SessionOptions timed = options.withTimeouts(timeout, Comparators.max(timeout, options.requestTimeout()));
-            Cluster nodes = found != null ? found : Cluster.parse(String.join(",", addresses), timed);
             // A session fails at once where no node listens, whereas a client's builder would wait for one.
-            return new Connection(Leasehold.through(found == null && nodes.members().size() == 1
-                    ? Session.connect(nodes.member(0).address(), timed, tls) : Session.connect(nodes, timed, tls)), found);
+            return new Connection(Leasehold.through(addresses.size() == 1 ? Session.connect(addresses.getFirst(), timed, tls)
+                    : Session.connect(found != null ? found : Cluster.parse(String.join(",", addresses), timed), timed, tls)), found);
         } catch (RuntimeException e) {
             try (found) {
                 throw e instanceof NodeUnavailableException && given.isEmpty() && addresses.equals(List.of(LOCAL_NODE))

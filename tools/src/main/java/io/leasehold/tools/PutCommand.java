@@ -24,7 +24,7 @@ import picocli.CommandLine.Parameters;
 @Command(name = "put", mixinStandardHelpOptions = true, description = "Sets the value of a key. It creates the map if there is none.")
 final class PutCommand implements Callable<Integer> {
     @Mixin
-    private final Client io = new Client();
+    private final Client io;
 
     @Parameters(index = "0", paramLabel = "MAP", description = EntryCommands.MAP)
     private String name = "";
@@ -55,6 +55,17 @@ final class PutCommand implements Callable<Integer> {
 
     @Option(names = "--events", description = "gives a new map the events that `watch` prints")
     private boolean wantsEvents;
+
+    PutCommand() {
+        io = new Client();
+    }
+
+    PutCommand(Client io, String name, String key, String value) {
+        this.io = io;
+        this.name = name;
+        this.key = key;
+        this.value = value;
+    }
 
     @Override
     public Integer call() throws IOException, InterruptedException {

@@ -41,7 +41,7 @@ public final class Quantity {
     }
 
     /// A number with its thousands.
-    static String count(long number) {
+    public static String count(long number) {
         return String.format(Locale.ROOT, "%,d", number);
     }
 }

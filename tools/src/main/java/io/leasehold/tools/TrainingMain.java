@@ -14,6 +14,7 @@ import java.util.stream.Stream;
 final class TrainingMain {
     private static final List<String> USUAL = List.of("put m k v", "get m k", "get --json m k", "scan m", "remove m k", "push q v", "pop q",
             "add c", "put --replicas 1 r k v", "get r k", "ls", "info m", "status", "destroy m");
+    private static final List<String> PLAIN = List.of("put m k v", "get m k", "get m missing");
 
     private TrainingMain() {
     }
@@ -51,6 +52,10 @@ final class TrainingMain {
         for (String command : USUAL) {
             String[] words = (command + " --timeout 60 --node " + address).split(" ", -1);
             Preconditions.checkState(LeaseholdMain.execute(words) == 0, "'%s' has failed", command);
+        }
+        // These cannot have a longer timeout, so they may fail on a busy machine. The cache is still worth having.
+        for (String command : PLAIN) {
+            int _ = LeaseholdMain.execute((command + " --node " + address).split(" ", -1));
         }
     }
 

@@ -1,5 +1,7 @@
 package io.leasehold.tools.monitor;
 
+import static io.leasehold.tools.Quantity.count;
+
 import com.google.common.base.Joiner;
 import com.google.common.collect.Streams;
 import com.google.common.math.LongMath;
@@ -136,7 +138,7 @@ final class StatusPage {
     private void structures(Result<Sized> all) {
         html.table("Structures", all.failure(), List.of("Name", "Kind", "Entries", "Details", "Replicas", "Memory"),
                 all.items().stream().map(one -> List.of(one.info().name(), one.info().type(),
-                        one.entries().map(StatusPage::count).orElse(""), details(one.size()),
+                        one.entries().map(Quantity::count).orElse(""), details(one.size()),
                         one.info().replicas() == 0 ? "" : one.info().replicas(),
                         one.info().bytes() == 0 ? "" : Quantity.bytes(one.info().bytes()))));
         if (all.items().size() == NodeView.STRUCTURES_MAX) {
@@ -164,9 +166,5 @@ final class StatusPage {
                         all.getFirst().principal().isEmpty() ? "(none)" : all.getFirst().principal(),
                         all.size(), Quantity.time(all.getFirst().ageNanos()), count(all.stream().mapToLong(Clients.Client::leases).sum()),
                         count(all.stream().mapToLong(Clients.Client::calls).sum()))));
-    }
-
-    private static String count(long number) {
-        return String.format(Locale.ROOT, "%,d", number);
     }
 }
