@@ -3,6 +3,7 @@
 # shellcheck disable=SC2154
 
 summary_steps=()
+summary_outcome='was interrupted'
 summary_stamp=$root/target/test-run-started
 
 # begin_summary: the summary counts only the reports that are written from now on.
@@ -49,10 +50,13 @@ summarise_module() {
       }'
 }
 
+# end_summary: all steps have ended. The exit code does not say so, since it is 0 in the trap of a script that a signal ends.
+end_summary() { summary_outcome=passed; }
+
 print_summary() {
   local code=$? module
   printf '\nSummary of bin/test\n'
   while read -r module; do summarise_module "$module"; done < <(sed -n 's|.*<module>\(.*\)</module>.*|\1|p' "$root/pom.xml")
   printf '  %s\n' ${summary_steps[@]+"${summary_steps[@]}"}
-  printf 'bin/test %s after %s s\n' "$( ((code == 0)) && echo passed || echo FAILED)" "$SECONDS"
+  printf 'bin/test %s after %s s\n' "$( ((code == 0)) && echo "$summary_outcome" || echo FAILED)" "$SECONDS"
 }
