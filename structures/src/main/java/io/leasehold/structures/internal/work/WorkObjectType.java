@@ -10,6 +10,8 @@ import java.io.DataInput;
 import java.io.IOException;
 
 /// Runs a [WorkState] on the replicas of a group.
+///
+/// The catalogue lists a work queue as an object, because 0.2.0 cannot read a further kind.
 public final class WorkObjectType implements LibraryType<WorkState, WorkOperation, WorkResult>, TimedState.Factory<WorkState> {
     /// For the service loader.
     public WorkObjectType() {

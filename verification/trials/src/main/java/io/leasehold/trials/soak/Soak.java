@@ -14,6 +14,9 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
 /// Disturbs a deployment under load, then removes all data and checks that the memory comes back. The first finding ends it.
+///
+/// An operation that fails on an unreachable or full node, or times out after losing a lease, must have no effect. One with an unknown
+/// outcome may have happened, and any other exception is a finding.
 final class Soak {
     private static final Duration TICK = Duration.ofMillis(20);
     private static final long SAMPLE_NANOS = TimeUnit.SECONDS.toNanos(1);
