@@ -3,6 +3,8 @@ package io.leasehold.testkit.simulation;
 import java.lang.foreign.Arena;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
 
 /// Where calls go that [Rewriter] has taken from the system: to the simulation, if a thread of it makes them.
@@ -11,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 public final class Redirected {
     private static final Instant BEGINNING = Instant.ofEpochSecond(1_800_000_000);
 
+    private static final Queue<Object> KEPT = new ConcurrentLinkedQueue<>();
     private static volatile @Nullable World world;
 
     /// What a simulation answers.
@@ -40,6 +43,7 @@ public final class Redirected {
     /// Has `newWorld` answer from now on; `null` for the system.
     public static void to(@Nullable World newWorld) {
         world = newWorld;
+        KEPT.clear();
     }
 
     /// Whether the calling thread is simulated: all virtual threads are, while there is a simulation.
@@ -89,5 +93,12 @@ public final class Redirected {
     public static Object own(Object shared) {
         World now = world;
         return now != null && Thread.currentThread().isVirtual() ? now.own(shared) : shared;
+    }
+
+    /// Keeps the target of a weak reference until the simulation ends, because no seed says when the garbage collector runs.
+    public static void keep(@Nullable Object referent) {
+        if (referent != null && isSimulated()) {
+            KEPT.add(referent);
+        }
     }
 }

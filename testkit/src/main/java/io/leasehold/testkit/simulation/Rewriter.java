@@ -51,6 +51,7 @@ public final class Rewriter implements ClassFileTransformer {
     private static final String[] WAITING = {"java/util/concurrent/locks/Abstract", "java/util/concurrent/FutureTask",
         "java/util/concurrent/CompletableFuture", "java/util/concurrent/ThreadLocalRandom",
         "java/util/concurrent/ScheduledThreadPool", "java/lang/VirtualThread", "com/github/benmanes/"};
+    private static final String WEAK_MAPS = "com/google/common/collect/MapMakerInternalMap$";
     /// One of a process, as class and field.
     private static final Set<String> OWNED = Set.of("io/leasehold/lease/internal/client/control/SessionTimer.TASKS",
             "io/leasehold/lease/internal/client/control/SessionTimer.BEATS", "io/leasehold/structures/internal/async/HandleTimer.TASKS");
@@ -97,7 +98,7 @@ public final class Rewriter implements ClassFileTransformer {
                 return true;
             }
         }
-        return THREAD_MAKERS.contains(name);
+        return THREAD_MAKERS.contains(name) || name.startsWith(WEAK_MAPS);
     }
 
     @Override
@@ -143,7 +144,7 @@ public final class Rewriter implements ClassFileTransformer {
     private static boolean mentionsRedirected(ClassModel model) {
         for (PoolEntry entry : model.constantPool()) {
             if (entry instanceof MemberRefEntry member && (isClock(member) || isThreadId(member) || isArena(member)
-                    || isOwned(member) || isWallClock(member))) {
+                    || isOwned(member) || isWallClock(member) || refersWeakly(member))) {
                 return true;
             }
         }
@@ -166,6 +167,13 @@ public final class Rewriter implements ClassFileTransformer {
         return member.name().equalsString("ofShared") && member.owner().asInternalName().equals("java/lang/foreign/Arena");
     }
 
+    /// The first of its one or two arguments is the referent.
+    private static boolean refersWeakly(MemberRefEntry member) {
+        String owner = member.owner().asInternalName();
+        return (owner.equals("java/lang/ref/WeakReference") && member.name().equalsString("<init>"))
+                || (owner.equals("java/lang/ref/Cleaner") && member.name().equalsString("register"));
+    }
+
     private static boolean isOwned(MemberRefEntry member) {
         return OWNED.contains(member.owner().asInternalName() + "." + member.name().stringValue());
     }
@@ -178,6 +186,9 @@ public final class Rewriter implements ClassFileTransformer {
                 code.invokestatic(REDIRECTED, "threadId", MethodTypeDesc.of(ConstantDescs.CD_long, THREAD));
             case InvokeInstruction call when isArena(call.method()) ->
                 code.invokestatic(REDIRECTED, "sharedArena", MethodTypeDesc.of(ARENA));
+            case InvokeInstruction call when refersWeakly(call.method()) ->
+                (call.typeSymbol().parameterCount() == 1 ? code.dup() : code.dup2().pop())
+                        .invokestatic(REDIRECTED, "keep", MethodTypeDesc.of(ConstantDescs.CD_void, ConstantDescs.CD_Object)).with(call);
             case InvokeDynamicInstruction lambda -> code.invokedynamic(redirected(clock, lambda));
             case FieldInstruction field when isOwned(field.field()) && field.opcode() == java.lang.classfile.Opcode.GETSTATIC -> {
                 code.with(field);
