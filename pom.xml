@@ -178,7 +178,7 @@
             <excludedGroups>${test.excluded.tag}</excludedGroups>
             <environmentVariables><GLIBC_TUNABLES>${test.malloc}</GLIBC_TUNABLES></environmentVariables>
             <!-- A test that hangs fails the build instead of holding it. -->
-            <forkedProcessTimeoutInSeconds>3600</forkedProcessTimeoutInSeconds>
+            <forkedProcessTimeoutInSeconds>1800</forkedProcessTimeoutInSeconds>
             <!-- Defaults: the same name with -D on mvn's command line wins, e.g. -Djqwik.tries.default=50. -->
             <systemPropertyVariables>
               <!-- Small counts and fixed seeds; bin/test sets the other tier, long. -->
