@@ -3,8 +3,10 @@ package io.leasehold.replication.raft;
 import io.leasehold.replication.disk.Damage;
 import io.leasehold.replication.disk.GroupFiles;
 import io.leasehold.replication.disk.Watermark;
+import java.io.File;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
@@ -39,8 +41,14 @@ final class Scrubber {
             // It is noted.
         }
         IOException found = checkLog();
+        boolean wasOvertaken = isOvertaken(found);
         for (int attempt = 1; found != null && attempt < ATTEMPTS; attempt++) {
             found = checkLog();
+            wasOvertaken |= isOvertaken(found);
+        }
+        if (found != null && wasOvertaken) {
+            // Under large writes Ratis closes segments faster than a check reads them. The next scrub decides.
+            return;
         }
         boolean isInLog = found instanceof Damage damage && damage.isInLog();
         if (isInLog) {
@@ -52,6 +60,11 @@ final class Scrubber {
                     isInLog ? "writing a snapshot from memory" : "do not restart this node before the next election of that group");
         }
         logDamage = said;
+    }
+
+    /// Whether a check has listed a segment that was gone by its turn. One that was missing before is a [Damage].
+    private static boolean isOvertaken(@Nullable IOException found) {
+        return found instanceof NoSuchFileException gone && new File(String.valueOf(gone.getFile())).getName().startsWith("log_");
     }
 
     /// Checks the snapshot, and has it written anew if it is damaged.

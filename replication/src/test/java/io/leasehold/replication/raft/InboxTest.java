@@ -333,4 +333,22 @@ final class InboxTest {
         send(Transport.SNAPSHOT, piece("a", false).setLastRaftConfigurationLogEntryProto(
                 LogEntryProto.newBuilder().setIndex(membersIndex).setConfigurationEntry(peers)).build()).join();
     }
+
+    /// A dangling link is listed and cannot be opened, like a segment that Ratis renames under each check.
+    @Test
+    void aScrubReportsAMissingSegment_butNotOneThatIsRenamedUnderIt() throws IOException {
+        disk.countDown();
+        assertAcknowledged(append(1, "entry"));
+        groups.syncWatermarks(true, Runnable::run, Runnable::run);
+        Path segment = file("current/log_inprogress_0");
+        Files.delete(segment);
+        Files.createSymbolicLink(segment, file("nowhere"));
+
+        groups.scrub();
+        assertThat(groups.vitals().getFirst().damage()).isEmpty();
+
+        Files.delete(segment);
+        groups.scrub();
+        assertThat(groups.vitals().getFirst().damage()).singleElement().asString().contains("is missing");
+    }
 }
