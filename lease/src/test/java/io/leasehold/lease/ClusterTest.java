@@ -37,7 +37,8 @@ import org.junit.jupiter.api.Timeout;
 final class ClusterTest {
     private static final Duration PATIENCE = Duration.ofSeconds(20);
     private static final Duration TERM = Duration.ofSeconds(5);
-    private static final Duration PERIOD = Duration.ofMillis(100);
+    /// With a shorter one, a busy machine makes living nodes suspect.
+    private static final Duration PERIOD = Membership.PERIOD;
     private static final long NODE_BYTES = 4 << 20;
     private static final SessionOptions OPTIONS = SessionOptions.defaults().withTimeouts(Duration.ofSeconds(5), Duration.ofSeconds(5));
 

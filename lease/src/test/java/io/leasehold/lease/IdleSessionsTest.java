@@ -40,7 +40,6 @@ final class IdleSessionsTest {
     private static final Duration WAIT = Duration.ofSeconds(20);
     private static final Duration TERM = Duration.ofSeconds(30);
     private static final Duration IDLE = Duration.ofMillis(10);
-    private static final Duration PERIOD = Duration.ofMillis(40);
     private static final int NODES = 3;
 
     private final Rendezvous registry = Rendezvous.embedded("idle " + UUID.randomUUID());
@@ -56,7 +55,7 @@ final class IdleSessionsTest {
 
     private void start(int number) {
         nodes[number] = MemoryNode.start(NodeOptions.ofMemory(4 << 20).withNode(number).withLimits(4, 256, 64).allowingUnprotected());
-        memberships[number] = nodes[number].join(registry, PERIOD);
+        memberships[number] = nodes[number].join(registry, Membership.PERIOD);
     }
 
     private void stop(int number) {
@@ -247,7 +246,9 @@ final class IdleSessionsTest {
         stop(1);
         Await.until(WAIT, "node 1 is suspect", () -> cluster.member(1).isSuspect());
 
-        assertThat(session.nodes(Placement.anywhere())).endsWith(1);
+        // A late heartbeat makes a living node suspect for a moment. Each node that seems well comes last once in a round.
+        Await.until(WAIT, "node 1 comes last for a whole round",
+                () -> IntStream.range(0, NODES).allMatch(_ -> session.nodes(Placement.anywhere()).getLast() == 1));
         assertThatThrownBy(() -> part.allocate(64)).isInstanceOf(NodeUnavailableException.class);
         assertThat(part.whenEnded()).isDone();
     }
