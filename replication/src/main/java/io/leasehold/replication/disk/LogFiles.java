@@ -5,6 +5,7 @@ import java.lang.System.Logger.Level;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
@@ -40,15 +41,19 @@ final class LogFiles {
     ///
     /// @param members the checksum of an entry to look for
     LogFiles(Path group, long from, Mark mark, int members) throws IOException {
+        this(group, list(group), from, mark, members);
+    }
+
+    /// @param names what [#list] has returned after `mark` was taken
+    LogFiles(Path group, List<LogSegment.Name> names, long from, Mark mark, int members) throws IOException {
         this.group = group;
         this.mark = mark;
         this.members = members;
         next = from;
-        List<LogSegment.Name> names = list(group);
         long first = names.stream().mapToLong(LogSegment.Name::first).filter(index -> index <= from).max().orElse(from);
         for (LogSegment.Name name : names) {
             if (tail == null && name.first() == (next == from ? first : next) && name.last() >= next) {
-                add(name);
+                follow(name);
             } else {
                 repairs.add(() -> Files.delete(name.file()));
             }
@@ -60,6 +65,15 @@ final class LogFiles {
         return DataDirectory.list(GroupFiles.current(group)).stream().flatMap(file -> LogSegment.Name.of(file).stream())
                 .sorted(Comparator.comparingLong(LogSegment.Name::first).thenComparingLong(name -> name.isOpen() ? 1 : -name.last()))
                 .toList();
+    }
+
+    /// A group that runs renames a segment when it closes or truncates it, under large writes more often than a scrub reads the log.
+    private void follow(LogSegment.Name listed) throws IOException {
+        try {
+            add(listed);
+        } catch (NoSuchFileException gone) {
+            add(list(group).stream().filter(name -> name.first() == listed.first()).findFirst().orElseThrow(() -> gone));
+        }
     }
 
     private void add(LogSegment.Name name) throws IOException {

@@ -3,7 +3,6 @@ package io.leasehold.replication.raft;
 import io.leasehold.replication.disk.Damage;
 import io.leasehold.replication.disk.GroupFiles;
 import io.leasehold.replication.disk.Watermark;
-import java.io.File;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.nio.file.NoSuchFileException;
@@ -40,14 +39,13 @@ final class Scrubber {
         } catch (IOException _) {
             // It is noted.
         }
+        long snapshotIndex = snapshotIndex();
         IOException found = checkLog();
-        boolean wasOvertaken = isOvertaken(found);
         for (int attempt = 1; found != null && attempt < ATTEMPTS; attempt++) {
             found = checkLog();
-            wasOvertaken |= isOvertaken(found);
         }
-        if (found != null && wasOvertaken) {
-            // Under large writes Ratis closes segments faster than a check reads them. The next scrub decides.
+        if (found instanceof NoSuchFileException && snapshotIndex != snapshotIndex()) {
+            // Ratis has deleted a segment that a newer snapshot replaces. The next scrub checks that one.
             return;
         }
         boolean isInLog = found instanceof Damage damage && damage.isInLog();
@@ -62,9 +60,9 @@ final class Scrubber {
         logDamage = said;
     }
 
-    /// Whether a check has listed a segment that was gone by its turn. One that was missing before is a [Damage].
-    private static boolean isOvertaken(@Nullable IOException found) {
-        return found instanceof NoSuchFileException gone && new File(String.valueOf(gone.getFile())).getName().startsWith("log_");
+    private long snapshotIndex() {
+        SnapshotInfo snapshot = snapshots.getLatestSnapshot();
+        return snapshot == null ? -1 : snapshot.getIndex();
     }
 
     /// Checks the snapshot, and has it written anew if it is damaged.
@@ -82,9 +80,8 @@ final class Scrubber {
     }
 
     private @Nullable IOException checkLog() {
-        SnapshotInfo snapshot = snapshots.getLatestSnapshot();
         try {
-            GroupFiles.scrub(directory, watermark, snapshot == null ? -1 : snapshot.getIndex());
+            GroupFiles.scrub(directory, watermark, snapshotIndex());
             return null;
         } catch (IOException e) {
             return snapshots.isInstalling() ? null : e;

@@ -334,9 +334,8 @@ final class InboxTest {
                 LogEntryProto.newBuilder().setIndex(membersIndex).setConfigurationEntry(peers)).build()).join();
     }
 
-    /// A dangling link is listed and cannot be opened, like a segment that Ratis renames under each check.
     @Test
-    void aScrubReportsAMissingSegment_butNotOneThatIsRenamedUnderIt() throws IOException {
+    void aScrubReportsAMissingSegment_andOneThatCannotBeOpened() throws IOException {
         disk.countDown();
         assertAcknowledged(append(1, "entry"));
         groups.syncWatermarks(true, Runnable::run, Runnable::run);
@@ -345,7 +344,7 @@ final class InboxTest {
         Files.createSymbolicLink(segment, file("nowhere"));
 
         groups.scrub();
-        assertThat(groups.vitals().getFirst().damage()).isEmpty();
+        assertThat(groups.vitals().getFirst().damage()).singleElement().asString().contains(segment.toString());
 
         Files.delete(segment);
         groups.scrub();
