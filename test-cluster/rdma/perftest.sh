@@ -175,7 +175,7 @@ inside() {
 # compile: the Java program is among the tests of rdma-core.
 compile() {
   prepare_maven "$1"
-  (cd "$root" && mvn -q -B -ntp -Prdma -pl rdma-core test-compile </dev/null)
+  (cd "$root" && mvn -q -B -ntp -Prdma -pl rdma-core -am test-compile </dev/null)
 }
 
 main() {
