@@ -46,6 +46,6 @@ use_utf8_unless_told() {
   if [[ -z "${LC_ALL:-}${LC_CTYPE:-}" && "${LANG:-C}" =~ ^(C|POSIX)$ ]]; then export LC_CTYPE=C.UTF-8; fi
 }
 
-# The JVM options of a node. With less inlining the optimising compiler needs a third of the time, which it takes from a new node's clients.
+# The JVM options of a node. With less inlining the optimising compiler needs far less time, which it takes from a new node's clients.
 # shellcheck disable=SC2034
 node_java_options="-XX:FreqInlineSize=60 -XX:InlineSmallCode=500"
