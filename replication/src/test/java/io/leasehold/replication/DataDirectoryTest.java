@@ -32,6 +32,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -141,6 +142,44 @@ final class DataDirectoryTest {
         }
         Map<Path, Integer> before = checksums();
         assertThatThrownBy(this::open).hasMessageContaining(name).hasMessageContaining("missing");
+        assertThat(checksums()).isEqualTo(before);
+    }
+
+    /// Ratis has closed the segment of term 1, and was stopped before it created the next.
+    private Path unpackBetweenTerms() throws IOException {
+        unpack();
+        Files.writeString(file("raft-meta"), "term=2\nvotedFor=n0-0\n");
+        Path open = file("log_inprogress_30");
+        return Files.move(open, open.resolveSibling("log_30-46"));
+    }
+
+    @Test
+    void aDirectoryOfFormat1OpensWhole_afterAStopBetweenTwoTerms() throws IOException {
+        unpackBetweenTerms();
+        try (Leasehold client = open()) {
+            assertRecorded(client);
+            client.counter("counter").timeout(LONG).open().incrementAndGet();
+        }
+        try (Leasehold client = open()) {
+            assertThat(client.counter("counter").timeout(LONG).open().get()).isEqualTo(43);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"later members, false", "later snapshot, false", "same term, true", "full segment, true"})
+    void aClosedLogOfFormat1IsNotMigrated_ifEntriesMayHaveFollowed(String sign, boolean mayBeWhole) throws IOException {
+        Path closed = unpackBetweenTerms();
+        Path members = file("raft-meta.conf");
+        switch (sign) {
+            case "later members" -> Files.write(members,
+                    LogEntryProto.parseFrom(Files.readAllBytes(members)).toBuilder().setTerm(2).setIndex(47).build().toByteArray());
+            case "later snapshot" -> Files.move(closed, closed.resolveSibling("log_30-35"));
+            case "same term" -> Files.writeString(file("raft-meta"), "term=1\nvotedFor=n0-0\n");
+            default -> Files.write(closed, new byte[2 << 20], StandardOpenOption.APPEND);
+        }
+        Map<Path, Integer> before = checksums();
+        assertThatThrownBy(this::open).hasMessageMatching(".*log_inprogress_\\d+ is missing.*")
+                .matches(refusal -> refusal.getMessage().contains("run 0.2.0") == mayBeWhole);
         assertThat(checksums()).isEqualTo(before);
     }
 

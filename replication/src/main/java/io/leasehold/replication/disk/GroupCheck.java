@@ -14,6 +14,8 @@ import org.jspecify.annotations.Nullable;
 /// Compares the files of one group with its watermark, and plans the repairs that a crash has made necessary. It changes nothing itself.
 final class GroupCheck {
     private static final System.Logger LOG = System.getLogger(GroupCheck.class.getName());
+    /// The segments of format 1 hold 4 MiB and its entries up to 2 MiB, so any entry fits into a segment of this length.
+    private static final long UNFILLED_BYTES_MAX = (2 << 20) - Long.BYTES;
 
     private final Path group;
     private final Mark mark;
@@ -23,6 +25,9 @@ final class GroupCheck {
 
     interface Repair {
         void carryOut() throws IOException;
+    }
+
+    private record Vote(Path file, long term, String candidate) {
     }
 
     GroupCheck(Path group, Mark mark) {
@@ -37,16 +42,33 @@ final class GroupCheck {
         mark.members = members.checksum();
         List<LogSegment.Name> log = LogFiles.list(group);
         mark.index = log.stream().mapToLong(name -> name.isOpen() ? name.first() - 1 : name.last()).max().orElse(Mark.NONE);
-        boolean hasSnapshot = !StoredSnapshot.list(GroupFiles.snapshots(group)).isEmpty();
+        List<StoredSnapshot> snapshots = StoredSnapshot.list(GroupFiles.snapshots(group));
+        boolean hasSnapshot = !snapshots.isEmpty();
         if (!hasSnapshot && !log.isEmpty()) {
             mark.snapshotIndex = log.getFirst().first() - 1;
         }
-        // Only a member that has just received a snapshot has no open segment.
+        // A member that has just received a snapshot has no open segment.
         boolean hasReceived = Files.exists(GroupFiles.received(group)) || (hasSnapshot && log.isEmpty() && members.voters() > 1);
         if (members.index() >= 0 && !hasReceived && log.stream().noneMatch(LogSegment.Name::isOpen)) {
-            throw new Damage("the log file " + LogSegment.Name.open(GroupFiles.current(group), mark.index + 1).file() + " is missing");
+            String lack = "the log file " + LogSegment.Name.open(GroupFiles.current(group), mark.index + 1).file() + " is missing";
+            // Each term begins with an entry of members, so they lie beyond the log if the node has applied anything of a later one.
+            if (members.index() > mark.index || snapshots.stream().anyMatch(one -> one.position().getIndex() > mark.index)) {
+                throw new Damage(lack);
+            }
+            if (!isClosedForNewTerm(group, log.getLast())) {
+                throw new Damage(lack + " (0.2.0 may have stopped just before creating it: if no file was lost, run 0.2.0 on this directory"
+                        + " until it is in sync, and upgrade then)");
+            }
         }
         return mark;
+    }
+
+    /// Ratis closes a segment when it is full or a new term begins, and may stop before it creates the next. A node that hands over its
+    /// groups at SIGTERM invites that. After a full segment, nothing tells such a stop from a lost file.
+    private static boolean isClosedForNewTerm(Path group, LogSegment.Name last) throws IOException {
+        long term = readVote(group).term;
+        return Files.size(last.file()) <= UNFILLED_BYTES_MAX
+                && new LogSegment(last, last.last()).entries().stream().anyMatch(entry -> entry.term() < term);
     }
 
     /// Checks the files of a group that does not run.
@@ -76,7 +98,7 @@ final class GroupCheck {
         checkVote();
     }
 
-    private void checkVote() throws IOException {
+    private static Vote readVote(Path group) throws IOException {
         Path file = GroupFiles.current(group).resolve("raft-meta");
         if (!Files.exists(file)) {
             throw new Damage("the vote " + file + " is missing");
@@ -92,8 +114,13 @@ final class GroupCheck {
         if (!term.matches("\\d{1,18}") || vote == null) {
             throw new Damage("the vote " + file + " is damaged");
         }
-        if (Long.parseLong(term) < mark.term || (Long.parseLong(term) == mark.term && !mark.vote.isEmpty() && !mark.vote.equals(vote))) {
-            throw new Damage("the vote " + file + " is stale or damaged: this node has been in term " + mark.term
+        return new Vote(file, Long.parseLong(term), vote);
+    }
+
+    private void checkVote() throws IOException {
+        Vote vote = readVote(group);
+        if (vote.term < mark.term || (vote.term == mark.term && !mark.vote.isEmpty() && !mark.vote.equals(vote.candidate))) {
+            throw new Damage("the vote " + vote.file + " is stale or damaged: this node has been in term " + mark.term
                     + (mark.vote.isEmpty() ? "" : " and voted for " + mark.vote));
         }
     }
