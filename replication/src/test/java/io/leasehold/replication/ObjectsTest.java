@@ -33,12 +33,15 @@ import io.leasehold.structures.ReplicatedObject;
 import io.leasehold.structures.internal.replicated.ClusterClient;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
 import io.leasehold.structures.internal.replicated.protocol.Command;
+import io.leasehold.structures.internal.replicated.protocol.Edit;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
+import io.leasehold.structures.internal.replicated.protocol.Place;
 import io.leasehold.structures.internal.replicated.protocol.Request;
 import io.leasehold.structures.internal.replicated.protocol.Response;
 import io.leasehold.structures.internal.retry.Retry;
 import io.leasehold.structures.internal.retry.SystemSources;
 import io.leasehold.structures.internal.retry.TimeLimit;
+import io.leasehold.structures.internal.sorted.SortedOperation;
 import io.leasehold.testkit.Await;
 import java.io.File;
 import java.io.IOException;
@@ -47,6 +50,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.Enumeration;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
@@ -140,18 +144,33 @@ final class ObjectsTest {
         }
     }
 
+    /// Sends the first command of the lane that has this name.
+    private static Response sendOnce(Leasehold client, String name, Operation operation) {
+        ClusterClient raw = TestCluster.raw(client.session());
+        Place place = raw.onCatalogue(new Operation.Find(name), raw.begin("ls")).structure().orElseThrow().places().getFirst();
+        Command command = new Command(new UUID(1, name.hashCode()), 1, 0, place.slot(), operation);
+        return raw.tell(place.group(), new Request.Propose(command), raw.begin("write")).response();
+    }
+
     @Test
-    void theRetryOfALongCommandIsAnsweredWithoutAnEntry() {
+    void theRetryOfALongCommandIsAnsweredWithoutAnEntry_alsoByALaterLeader() {
+        Operation write = new Operation.Write(0, new byte[3 << 20]);
+        Operation put = new Operation.Invoke(SortedOperation.Write.of(List.of(
+                new Edit(new byte[4], Edit.Condition.ALWAYS, Edit.NOTHING, Edit.Action.WRITE, new byte[1 << 20], 0, false))).encode());
+        Response written;
         try (Leasehold client = Leasehold.embedded(root)) {
             client.memory("memory", 4 << 20).timeout(LONG).replicas(1).open().fetchAndAdd(0, 1);
-            ClusterClient raw = TestCluster.raw(client.session());
-            int slot = raw.onCatalogue(new Operation.Find("memory"), raw.begin("ls")).structure().orElseThrow().places().getFirst().slot();
-            Request.Body write = new Request.Propose(new Command(new UUID(1, 1), 1, 0, slot, new Operation.Write(0, new byte[3 << 20])));
-            Response first = raw.tell(GROUP, write, raw.begin("write")).response();
-
-            assertThat(first.answer()).isEqualTo(new Answer.Value(0));
+            client.sortedMap("object", KeyOrder.INT, Codec.BYTES).timeout(LONG).replicas(1).open();
+            Response first = sendOnce(client, "object", put);
+            assertThat(first.answer()).isInstanceOf(Answer.Data.class);
             // Each entry advances the time that a response tells.
-            assertThat(raw.tell(GROUP, write, raw.begin("retry")).response()).isEqualTo(first);
+            assertThat(sendOnce(client, "object", put).encode()).isEqualTo(first.encode());
+            written = sendOnce(client, "memory", write);
+            assertThat(sendOnce(client, "memory", write)).isEqualTo(written);
+            assertThat(written.answer()).isEqualTo(new Answer.Value(0));
+        }
+        try (Leasehold client = Leasehold.embedded(root)) {
+            assertThat(sendOnce(client, "memory", write)).isEqualTo(written);
         }
     }
 

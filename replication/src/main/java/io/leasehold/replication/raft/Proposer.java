@@ -1,7 +1,5 @@
 package io.leasehold.replication.raft;
 
-import com.google.common.cache.Cache;
-import com.google.common.cache.CacheBuilder;
 import com.google.common.collect.Comparators;
 import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.replication.state.Catalogue;
@@ -47,7 +45,6 @@ public final class Proposer {
     private static final long LINGER_NANOS_MAX = 20_000_000;
     /// What an item may take in an entry besides its request: the structure that it attaches.
     private static final int ITEM_BYTES = 1 << 10;
-    private static final int LONG_ANSWERS = 8;
 
     private final int group;
     private final RaftServer server;
@@ -58,8 +55,6 @@ public final class Proposer {
     private final LockExpiry lockExpiry;
     private final ClientId client = ClientId.randomId();
     private final Backlog<Pending> backlog = new Backlog<>(Settings.ENTRY_BYTES);
-    /// The answers to the last long commands. A retry that had to be logged again would time out as its first attempt has.
-    private final Cache<List<?>, Answer> lastLong = CacheBuilder.newBuilder().maximumSize(LONG_ANSWERS).softValues().build();
     private final Thread thread;
     private long calls;
     /// The next authority, which queries do not wait for. Two threads may each ask for one.
@@ -293,8 +288,8 @@ public final class Proposer {
     /// Short requests share the entries of the pieces, so that they do not wait for all of them.
     private void appendInPieces(long term, Pending pending) {
         Command command = ((Entry.Run) pending.items.getLast()).command();
-        List<?> id = List.of(command.lane(), command.sequence(), command.slot());
-        Answer earlier = lastLong.getIfPresent(id);
+        // A retry that had to be logged again would time out as its first attempt has.
+        Answer earlier = replica.answerTo(command, term);
         if (earlier != null) {
             respond(pending, earlier);
             return;
@@ -312,12 +307,7 @@ public final class Proposer {
             answers = submit(term, items);
             respond(riders, answers);
         }
-        Answer answer = answers.isEmpty() ? new Answer.Unsure() : answers.getLast();
-        if (command.sequence() > 0
-                && !(answer instanceof Answer.Unsure || answer instanceof Answer.Forgotten || answer instanceof Answer.Suspended)) {
-            lastLong.put(id, answer);
-        }
-        respond(pending, answer);
+        respond(pending, answers.isEmpty() ? new Answer.Unsure() : answers.getLast());
     }
 
     private static List<Entry.Item> itemsOf(List<Pending> batch) {

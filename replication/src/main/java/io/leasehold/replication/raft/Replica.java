@@ -10,6 +10,7 @@ import io.leasehold.replication.state.Held;
 import io.leasehold.replication.state.Machine;
 import io.leasehold.replication.state.Structures;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
+import io.leasehold.structures.internal.replicated.protocol.Command;
 import io.leasehold.structures.internal.replicated.protocol.Place;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -44,7 +45,7 @@ import org.jspecify.annotations.Nullable;
 
 /// This node's replica of one group, as Ratis drives it. Thread-safe.
 public final class Replica extends BaseStateMachine {
-    private static final Duration EXPORT_WAIT = Duration.ofSeconds(1);
+    private static final Duration APPLIER_WAIT = Duration.ofSeconds(1);
 
     private final int group;
     private final Surroundings node;
@@ -101,6 +102,20 @@ public final class Replica extends BaseStateMachine {
     long timeMicros() {
         Machine now = machine;
         return now == null ? 0 : now.timeMicros();
+    }
+
+    /// The answer that the leader of `term` may give to a retry without an entry; `null` if it has to log that.
+    @Nullable Answer answerTo(Command command, long term) {
+        if (!Uninterruptibles.tryLockUninterruptibly(lock, APPLIER_WAIT)) {
+            return null;
+        }
+        try {
+            Machine now = machine;
+            // What this node has applied as a follower may still be missing from the copy that a later leader lets clients read.
+            return now == null || isStopped || getLastAppliedTermIndex().getTerm() != term ? null : now.answerTo(command);
+        } finally {
+            lock.unlock();
+        }
     }
 
     OptionalLong authorisedNanos() {
@@ -284,7 +299,7 @@ public final class Replica extends BaseStateMachine {
 
     /// Starts an export unless the replica is busy. Structures have one image at a time, and a snapshot that is due goes first.
     public boolean begin(Export export) {
-        if (!Uninterruptibles.tryLockUninterruptibly(lock, EXPORT_WAIT)) {
+        if (!Uninterruptibles.tryLockUninterruptibly(lock, APPLIER_WAIT)) {
             return false;
         }
         try {

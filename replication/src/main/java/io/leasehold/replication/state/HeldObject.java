@@ -107,6 +107,10 @@ public final class HeldObject extends Held {
         return answers;
     }
 
+    @Nullable Answer answerTo(Command command) {
+        return kept.answerTo(command);
+    }
+
     private static boolean isLoad(Command command) {
         return command.operation() instanceof Operation.Load;
     }

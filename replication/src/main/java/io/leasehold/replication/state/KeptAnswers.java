@@ -12,7 +12,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// The answer to the last command of each lane, so that a retry gets it instead of running again. Only the applier uses it.
+/// The answer to the last command of each lane, so that a retry gets it instead of running again. Not thread-safe.
 ///
 /// It forgets old lanes. A command of an unknown lane runs only if its client has seen a later time than any forgotten answer has, for
 /// only then can it not have run before. The limits below decide what the log means, and so belong to its format.
@@ -46,6 +46,12 @@ final class KeptAnswers {
         }
         // The client has given an earlier command up, and waits for it no more.
         return command.sequence() == last.sequence ? Decoder.read(last.answer, Answer::decode) : new Answer.Forgotten();
+    }
+
+    /// What `command` has been answered; `null` if it has not run, or is forgotten.
+    @Nullable Answer answerTo(Command command) {
+        Answer earlier = command.sequence() == 0 ? null : instead(command);
+        return earlier instanceof Answer.Forgotten ? null : earlier;
     }
 
     void keep(Command command, Answer answer, long timeMicros) {

@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.SequencedMap;
 import java.util.TreeMap;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /// Applies a group's entries to its contents, each command once. Only the applier changes it.
 public final class Machine {
@@ -116,6 +117,12 @@ public final class Machine {
         Answer answer = contents.execute(command.slot(), command.operation(), now);
         kept.keep(command, answer, now.timeMicros);
         return answer;
+    }
+
+    /// What `command` has been answered; `null` if it has not run, or is forgotten. The applier must not run meanwhile.
+    public @Nullable Answer answerTo(Command command) {
+        return command.operation() instanceof Operation.OnObject && contents instanceof Structures structures
+                && structures.find(command.slot()) instanceof HeldObject object ? object.answerTo(command) : kept.answerTo(command);
     }
 
     /// Whether it has only some pieces of a long command.
