@@ -19,6 +19,8 @@ import org.jspecify.annotations.Nullable;
 final class LeaderSearch {
     /// An attempt has so much longer for each byte: 4 MB a second. Sending a long request again only slows a leader that is busy with it.
     private static final long NANOS_PER_BYTE = 250;
+    /// A longer request costs far more than asking a node first whether it leads.
+    private static final int UNASKED_BYTES_MAX = 2 << 20;
     private static final long PAUSE_MIN_NANOS = 2_000_000;
     private static final long PAUSE_MAX_NANOS = 40_000_000;
     private static final int ROUNDS_PER_LAYOUT = 8;
@@ -65,12 +67,11 @@ final class LeaderSearch {
         byte[] request = new Request(peers.cluster(), group, body).encode();
         while (true) {
             int hint = -1;
-            long startNanos = deadline.elapsedNanos();
-            long limitNanos = attemptNanos + NANOS_PER_BYTE * request.length;
             try {
-                Response response = peers.call(node, request, Duration.ofNanos(Math.clamp(deadline.remainingNanos(), 1, limitNanos)));
+                int leader = request.length > UNASKED_BYTES_MAX ? askForLeader() : node;
+                Response response = leader == node ? call(request, changes) : new Response(0, new Answer.NotLeader(leader));
                 switch (response.answer()) {
-                    case Answer.NotLeader(int leader) -> hint = leader;
+                    case Answer.NotLeader(int other) -> hint = other;
                     case Answer.Unsure _ -> isInDoubt = changes;
                     case Answer.Suspended(boolean isLogged, String reason) -> {
                         isInDoubt |= isLogged;
@@ -81,14 +82,33 @@ final class LeaderSearch {
                     }
                 }
             } catch (NodeUnavailableException | OutcomeUnknownException e) {
-                isInDoubt |= changes && e.effect() == LeaseException.Effect.UNKNOWN;
                 obstacle = String.valueOf(e.getMessage());
-                attemptNanos += deadline.elapsedNanos() - startNanos >= limitNanos ? limitNanos / 2 : 0;
             } catch (RuntimeException e) {
                 throw isInDoubt ? inDoubt(String.valueOf(e.getMessage()), e) : e;
             }
             tried.add(node);
             node = next(hint);
+        }
+    }
+
+    /// The leader as the node knows it, or -1. A node without the group counts as leader, since only the request learns why it has none.
+    private int askForLeader() {
+        Answer answer = call(new Request(peers.cluster(), group, new Request.Describe()).encode(), false).answer();
+        List<Answer.Progress> replicas = answer instanceof Answer.Status status ? status.replicas() : List.of();
+        return replicas.stream().filter(replica -> replica.group() == group).mapToInt(Answer.Progress::leader).findAny().orElse(node);
+    }
+
+    private Response call(byte[] request, boolean isChange) {
+        long startNanos = deadline.elapsedNanos();
+        long limitNanos = attemptNanos + NANOS_PER_BYTE * request.length;
+        // The last moments of the timeout are too short even for a refusal, and would put a change in doubt that no node has taken.
+        Deadline end = isChange && !isInDoubt ? deadline.leaving(ClusterClient.ATTEMPT_NANOS) : deadline;
+        try {
+            return peers.call(node, request, Duration.ofNanos(Math.clamp(end.remainingNanos(), 1, limitNanos)));
+        } catch (NodeUnavailableException | OutcomeUnknownException e) {
+            isInDoubt |= isChange && e.effect() == LeaseException.Effect.UNKNOWN;
+            attemptNanos += deadline.elapsedNanos() - startNanos >= limitNanos ? limitNanos / 2 : 0;
+            throw e;
         }
     }
 

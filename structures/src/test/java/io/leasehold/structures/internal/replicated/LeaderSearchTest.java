@@ -1,0 +1,118 @@
+package io.leasehold.structures.internal.replicated;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.lease.OutcomeUnknownException;
+import io.leasehold.structures.internal.replicated.protocol.Answer;
+import io.leasehold.structures.internal.replicated.protocol.Command;
+import io.leasehold.structures.internal.replicated.protocol.Layout;
+import io.leasehold.structures.internal.replicated.protocol.Operation;
+import io.leasehold.structures.internal.replicated.protocol.Request;
+import io.leasehold.structures.internal.replicated.protocol.Response;
+import io.leasehold.structures.internal.retry.Pacing;
+import io.leasehold.structures.internal.retry.TimeLimit;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.UUID;
+import java.util.function.LongSupplier;
+import java.util.random.RandomGenerator;
+import org.junit.jupiter.api.Test;
+
+/// A write looks for its leader among three scripted nodes, in simulated time.
+final class LeaderSearchTest implements Pacing {
+    private static final int GROUP = 1;
+    private static final List<Integer> NODES = List.of(0, 1, 2);
+    private static final Duration TIMEOUT = Duration.ofSeconds(2);
+    private static final int LONG_BYTES = 3 << 20;
+
+    private final List<Integer> writtenTo = new ArrayList<>();
+    private long nowNanos;
+    private Duration roundTrip = Duration.ofMillis(300);
+    private int leader = -1;
+    private boolean isDestroyed;
+
+    @Override
+    public LongSupplier clock() {
+        return () -> nowNanos;
+    }
+
+    @Override
+    public RandomGenerator random() {
+        return new Random(1);
+    }
+
+    @Override
+    public void pause(long nanos) {
+        nowNanos += nanos;
+    }
+
+    private byte[] call(int node, byte[] request, Duration timeout) {
+        if (Thread.currentThread().isVirtual()) {
+            throw NodeUnavailableException.of("a search for a newer layout must not move the clock", null);
+        }
+        pause(Math.min(roundTrip.toNanos(), timeout.toNanos()));
+        if (timeout.compareTo(roundTrip) < 0) {
+            throw OutcomeUnknownException.of("its timeout passed", null);
+        }
+        return new Response(0, answer(node, Request.decode(request).body())).encode();
+    }
+
+    private Answer answer(int node, Request.Body body) {
+        if (body instanceof Request.Describe) {
+            Answer.Progress catalogue = new Answer.Progress(0, 1, 1, 0, 0, NODES);
+            return new Answer.Status(0, 0, Layout.UNFOUNDED,
+                    isDestroyed ? List.of(catalogue) : List.of(catalogue, new Answer.Progress(GROUP, leader, 1, 0, 0, NODES)));
+        }
+        writtenTo.add(node);
+        return isDestroyed ? new Answer.Missing("it was destroyed") : node == leader ? new Answer.Value(0) : new Answer.NotLeader(leader);
+    }
+
+    private Answer write(int bytes) {
+        Peers peers = new Peers(new Peers.Seeds(_ -> null, () -> NODES, _ -> null), this::call, clock());
+        return new LeaderSearch(peers, GROUP, 0, true, TimeLimit.fixed(TIMEOUT).start(this, "write"))
+                .send(new Request.Propose(new Command(new UUID(1, 1), 1, 0, 1, new Operation.Write(0, new byte[bytes])))).answer();
+    }
+
+    @Test
+    void theEndOfItsTimeoutDoesNotPutAWriteInDoubtThatAllNodesRefuse() {
+        assertThatThrownBy(() -> write(1)).isInstanceOf(NodeUnavailableException.class);
+        assertThat(Duration.ofNanos(nowNanos)).isBetween(TIMEOUT, TIMEOUT.plus(roundTrip));
+    }
+
+    @Test
+    void aWriteThatIsInDoubtEndsWithItsTimeout() {
+        roundTrip = Duration.ofHours(1);
+        assertThatThrownBy(() -> write(1)).isInstanceOf(OutcomeUnknownException.class);
+        assertThat(Duration.ofNanos(nowNanos)).isBetween(TIMEOUT, TIMEOUT.plusMillis(1));
+    }
+
+    @Test
+    void aShortWriteTakesOneRoundTrip() {
+        leader = 0;
+        assertThat(write(1 << 20)).isEqualTo(new Answer.Value(0));
+        assertThat(Duration.ofNanos(nowNanos)).isEqualTo(roundTrip);
+    }
+
+    @Test
+    void aLongWriteGoesOnlyToTheLeader() {
+        leader = 2;
+        assertThat(write(LONG_BYTES)).isEqualTo(new Answer.Value(0));
+        assertThat(writtenTo).containsExactly(2);
+    }
+
+    @Test
+    void aLongWriteIsNotSentToSilentNodes_andSoHasNoEffect() {
+        roundTrip = Duration.ofHours(1);
+        assertThatThrownBy(() -> write(LONG_BYTES)).isInstanceOf(NodeUnavailableException.class);
+    }
+
+    @Test
+    void aLongWriteLearnsThatItsGroupIsGone() {
+        isDestroyed = true;
+        assertThat(write(LONG_BYTES)).isInstanceOf(Answer.Missing.class);
+    }
+}
