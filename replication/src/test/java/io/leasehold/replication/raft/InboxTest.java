@@ -9,12 +9,15 @@ import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.replication.disk.DataDirectory;
 import io.leasehold.replication.disk.GroupFiles;
 import io.leasehold.replication.objects.ObjectHost;
+import io.leasehold.replication.state.Entry;
 import io.leasehold.replication.state.Tables;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.internal.replicated.Peers;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
+import io.leasehold.structures.internal.replicated.protocol.Command;
 import io.leasehold.structures.internal.replicated.protocol.Encoder;
 import io.leasehold.structures.internal.replicated.protocol.Layout;
+import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.replicated.protocol.Request;
 import io.leasehold.structures.internal.replicated.protocol.Response;
 import io.leasehold.structures.internal.retry.SystemSources;
@@ -28,6 +31,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Random;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -163,6 +167,22 @@ final class InboxTest {
         groups.close();
         data.close();
         data = DataDirectory.open(root, 0, new Random(1));
+    }
+
+    /// A deposed leader may still have a retry in its backlog when it applies its successor's entry for that command.
+    @Test
+    void whatALaterLeaderCommittedAnswersNoRetryOfAnEarlierTerm() throws IOException {
+        Command command = new Command(new UUID(1, 1), 1, 0, 0, new Operation.Drop());
+        StateMachineLogEntryProto.Builder entry = StateMachineLogEntryProto.newBuilder().setClientId(ByteString.copyFrom(new byte[16]))
+                .setLogData(ByteString.copyFrom(new Entry(2, 1, 0, List.of(new Entry.Run(command))).encode()));
+        disk.countDown();
+        AppendEntriesRequestProto request = AppendEntriesRequestProto.newBuilder().setServerRequest(from(2)).setLeaderTerm(2)
+                .setLeaderCommit(0).addEntries(LogEntryProto.newBuilder().setTerm(2).setIndex(0).setStateMachineLogEntry(entry)).build();
+        assertAcknowledged(send(Transport.APPEND, request));
+        Replica replica = groups.proposer(GROUP).replica();
+        Await.until(LONG, "the replica has the answer", () -> replica.answerTo(command, 2) != null);
+
+        assertThat(replica.answerTo(command, 1)).isNull();
     }
 
     @Test
