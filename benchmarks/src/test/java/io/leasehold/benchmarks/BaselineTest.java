@@ -131,6 +131,7 @@ final class BaselineTest {
     }
 
     @Test
+    @Tag("long")
     void aHolderTakesEveryValue() throws Exception {
         try (MemoryNode node = node(); Session session = Session.connect(node.address(), SessionOptions.defaults())) {
             ValueHolder holder = new ValueHolder(64);
@@ -175,6 +176,7 @@ final class BaselineTest {
 
     @ParameterizedTest
     @EnumSource(LeaseWork.class)
+    @Tag("long")
     void leasesDoTheirWork(LeaseWork work) throws IOException {
         try (MemoryNode node = node(); Session session = Session.connect(node.address(), SessionOptions.defaults())) {
             LeaseWork.Step step = work.on(session);
@@ -201,6 +203,7 @@ final class BaselineTest {
 
     /// The updates of one subject would outdate what the others remember.
     @Test
+    @Tag("long")
     void eachProtectionHasItsOwnMapWhichAnotherProcessMayFill() throws Exception {
         try (MemoryNode node = node()) {
             LeaseholdConnector block = new LeaseholdConnector(node.address().toString(), Link.LOCAL, Protection.BLOCK, 100);

@@ -16,6 +16,7 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import javax.imageio.ImageIO;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -131,6 +132,7 @@ final class RoundsTest {
 
     /// Not every subject is in every cell.
     @Test
+    @Tag("long")
     void plotsHaveGaps(@TempDir Path directory) throws Exception {
         Results results = run(3);
         results.add("z", Cell.of("map", "one at a time", "B"), Metric.RATE, 7);

@@ -47,6 +47,7 @@ final class PeerTest {
     }
 
     @Test
+    @Tag("long")
     void leaseholdDoesWhatItIsAskedTo() throws Exception {
         try (Resources resources = new Resources()) {
             NodeServer node = resources.add(NodeServer.start(resources.add(Host.create()), MEGABYTES));

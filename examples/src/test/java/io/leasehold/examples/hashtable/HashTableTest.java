@@ -95,6 +95,7 @@ final class HashTableTest {
     }
 
     @Test
+    @Tag("long")
     void saysWhatIsWrong_commandLine() throws Exception {
         for (List<String> arguments : List.of(List.of("--processes", "0"), List.of("--nonsense"), List.of("--node"),
                 List.of("--hosts", "2"), List.of("--host", "2"), List.of("--node", "a", "--conf", "b"), List.of("--device", "rxe0"))) {
