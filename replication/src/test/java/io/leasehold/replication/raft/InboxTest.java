@@ -37,6 +37,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.FileChunkProto;
@@ -142,11 +143,15 @@ final class InboxTest {
 
     /// The node with the number of `term` sends entries from index 0 on, and commits none.
     private CompletableFuture<byte[]> append(int term, String... entries) {
+        return append(term, -1, Stream.of(entries).map(ByteString::copyFromUtf8).toList());
+    }
+
+    private CompletableFuture<byte[]> append(int term, long committed, List<ByteString> entries) {
         AppendEntriesRequestProto.Builder request =
-                AppendEntriesRequestProto.newBuilder().setServerRequest(from(term)).setLeaderTerm(term).setLeaderCommit(-1);
-        for (int index = 0; index < entries.length; index++) {
+                AppendEntriesRequestProto.newBuilder().setServerRequest(from(term)).setLeaderTerm(term).setLeaderCommit(committed);
+        for (int index = 0; index < entries.size(); index++) {
             request.addEntries(LogEntryProto.newBuilder().setTerm(term).setIndex(index).setStateMachineLogEntry(StateMachineLogEntryProto
-                    .newBuilder().setClientId(ByteString.copyFrom(new byte[16])).setLogData(ByteString.copyFromUtf8(entries[index]))));
+                    .newBuilder().setClientId(ByteString.copyFrom(new byte[16])).setLogData(entries.get(index))));
         }
         return send(Transport.APPEND, request.build());
     }
@@ -173,12 +178,9 @@ final class InboxTest {
     @Test
     void whatALaterLeaderCommittedAnswersNoRetryOfAnEarlierTerm() throws IOException {
         Command command = new Command(new UUID(1, 1), 1, 0, 0, new Operation.Drop());
-        StateMachineLogEntryProto.Builder entry = StateMachineLogEntryProto.newBuilder().setClientId(ByteString.copyFrom(new byte[16]))
-                .setLogData(ByteString.copyFrom(new Entry(2, 1, 0, List.of(new Entry.Run(command))).encode()));
+        Entry entry = new Entry(2, 1, 0, List.of(new Entry.Run(command)));
         disk.countDown();
-        AppendEntriesRequestProto request = AppendEntriesRequestProto.newBuilder().setServerRequest(from(2)).setLeaderTerm(2)
-                .setLeaderCommit(0).addEntries(LogEntryProto.newBuilder().setTerm(2).setIndex(0).setStateMachineLogEntry(entry)).build();
-        assertAcknowledged(send(Transport.APPEND, request));
+        assertAcknowledged(append(2, 0, List.of(ByteString.copyFrom(entry.encode()))));
         Replica replica = groups.proposer(GROUP).replica();
         Await.until(LONG, "the replica has the answer", () -> replica.answerTo(command, 2) != null);
 
