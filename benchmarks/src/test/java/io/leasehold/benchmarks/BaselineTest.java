@@ -131,7 +131,6 @@ final class BaselineTest {
     }
 
     @Test
-    @Tag("long")
     void aHolderTakesEveryValue() throws Exception {
         try (MemoryNode node = node(); Session session = Session.connect(node.address(), SessionOptions.defaults())) {
             ValueHolder holder = new ValueHolder(64);
