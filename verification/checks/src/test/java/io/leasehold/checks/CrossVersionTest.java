@@ -3,6 +3,7 @@ package io.leasehold.checks;
 import static io.leasehold.checks.Nodes.Version.CURRENT;
 import static io.leasehold.checks.Nodes.Version.V0_1_0;
 import static io.leasehold.checks.Nodes.Version.V0_2_0;
+import static io.leasehold.checks.Nodes.Version.V0_3_0;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
@@ -56,7 +57,8 @@ final class CrossVersionTest {
         }));
         Stream<Arguments> few = Stream.of(arguments(Release.V0_1_0, Link.SHARED_MEMORY, List.of(CURRENT, CURRENT)),
                 arguments(Release.V0_1_0, Link.TCP, List.of(V0_1_0, CURRENT)),
-                arguments(Release.V0_2_0, Link.SHARED_MEMORY, List.of(V0_2_0, CURRENT)));
+                arguments(Release.V0_2_0, Link.SHARED_MEMORY, List.of(V0_2_0, CURRENT)),
+                arguments(Release.V0_3_0, Link.TCP, List.of(V0_3_0, CURRENT)));
         return Tier.of(few, all);
     }
 
@@ -80,7 +82,7 @@ final class CrossVersionTest {
             released.run(Client.Step.DESTROY);
             released.run(Client.Step.FIND_NOTHING);
 
-            if (versions.equals(List.of(CURRENT, CURRENT))) {
+            if (versions.equals(List.of(CURRENT, CURRENT)) && release != Release.V0_3_0) {
                 builders.map("stock", Codec.INT, Codec.INT).open().close();
                 released.run(Client.Step.FIND_NEWER_FORMAT);
                 builders.map("counts", Codec.INT, Codec.INT).options(StoredData.MAP).unpartitioned().open().close();
@@ -90,6 +92,41 @@ final class CrossVersionTest {
             released.await(Client.Step.CONTEND);
             released.run(Client.Step.COUNT);
             current.run(Client.Step.COUNT);
+        }
+    }
+
+    static Stream<Arguments> deploymentsOf030() {
+        return Tier.of(Stream.of(arguments(Link.TCP, List.of(CURRENT, V0_3_0))), Stream.of(Link.TCP, Link.SHARED_MEMORY).flatMap(link ->
+                Stream.of(List.of(V0_3_0), List.of(CURRENT), List.of(V0_3_0, CURRENT), List.of(CURRENT, V0_3_0), List.of(CURRENT, CURRENT))
+                        .map(versions -> arguments(link, versions))));
+    }
+
+    @ParameterizedTest(name = "over {0} with members {1}")
+    @MethodSource("deploymentsOf030")
+    void aClientOf030AndACurrentOneShareEveryKind(Link link, List<Nodes.Version> versions, @TempDir Path directory) throws Exception {
+        try (Nodes nodes = Nodes.startDurable(versions, directory);
+                ReleasedClient released = ReleasedClient.of(Release.V0_3_0, AddedClient.class, link, nodes.addresses());
+                AddedClient current = new AddedClient(link, nodes.addresses())) {
+            current.run(AddedClient.Step.WRITE_ROUND);
+            for (AddedClient.Step step : List.of(AddedClient.Step.READ, AddedClient.Step.WRITE_ROUND, AddedClient.Step.PASS_LOCK)) {
+                released.run(step);
+            }
+            current.run(AddedClient.Step.READ);
+            current.run(AddedClient.Step.PASS_LOCK);
+            released.run(AddedClient.Step.PASS_LOCK);
+            current.run(AddedClient.Step.STORE_VOLATILE);
+            released.run(AddedClient.Step.READ_VOLATILE);
+        }
+    }
+
+    @ParameterizedTest(name = "over {0} with nodes {1}")
+    @MethodSource("deploymentsOf030")
+    void aCurrentClientReadsEveryVolatileKindThatOneOf030Stored(Link link, List<Nodes.Version> versions) throws Exception {
+        try (Nodes nodes = Nodes.start(versions);
+                ReleasedClient released = ReleasedClient.of(Release.V0_3_0, AddedClient.class, link, nodes.addresses());
+                AddedClient current = new AddedClient(link, nodes.addresses())) {
+            released.run(AddedClient.Step.STORE_VOLATILE);
+            current.run(AddedClient.Step.READ_VOLATILE);
         }
     }
 

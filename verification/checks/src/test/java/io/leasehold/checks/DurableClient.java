@@ -35,12 +35,20 @@ final class DurableClient implements AutoCloseable {
     private final DurableData data;
 
     DurableClient(Link link, List<EndpointAddress> nodes) {
-        // Without its incarnation, an address also names the node after a restart.
-        client = Leasehold.builder().nodes(nodes.stream().map(node -> node.host() + ":" + node.port()).collect(Collectors.joining(",")))
-                .options(SessionOptions.defaults().withDevice(DeviceOptions.soft().withLinks(link))).connect();
+        client = connect(link, nodes);
         replicas = nodes.size();
         awaitInSync();
         data = new DurableData(client, replicas);
+    }
+
+    static Leasehold connect(Link link, List<EndpointAddress> nodes) {
+        return Leasehold.builder().nodes(list(nodes)).options(SessionOptions.defaults().withDevice(DeviceOptions.soft().withLinks(link)))
+                .connect();
+    }
+
+    /// Without its incarnation, an address also names the node after a restart.
+    static String list(List<EndpointAddress> nodes) {
+        return nodes.stream().map(node -> node.host() + ":" + node.port()).collect(Collectors.joining(","));
     }
 
     /// Takes a link and the addresses of the nodes. Runs the step that each line of the standard input names, and then prints the line.
@@ -58,8 +66,12 @@ final class DurableClient implements AutoCloseable {
         return data;
     }
 
-    /// Returns none while the cluster forms.
     List<Members.Member> members() {
+        return members(client);
+    }
+
+    /// Returns none while the cluster forms.
+    static List<Members.Member> members(Leasehold client) {
         try {
             return client.members().list();
         } catch (NodeUnavailableException _) {
@@ -67,9 +79,13 @@ final class DurableClient implements AutoCloseable {
         }
     }
 
-    /// Waits as an operator does between two restarts.
     void awaitInSync() {
-        Await.until(DurableData.TIMEOUT, "all members respond, and none lags", () -> members().stream()
+        awaitInSync(client, replicas);
+    }
+
+    /// Waits as an operator does between two restarts.
+    static void awaitInSync(Leasehold client, int replicas) {
+        Await.until(DurableData.TIMEOUT, "all members respond, and none lags", () -> members(client).stream()
                 .filter(member -> member.state() == Members.State.ACTIVE && member.isResponding() && !member.replicas().isEmpty())
                 .filter(member -> member.replicas().stream().allMatch(replica -> replica.leader() >= 0 && replica.lag() == 0))
                 .count() == replicas);

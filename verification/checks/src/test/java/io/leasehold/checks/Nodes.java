@@ -23,7 +23,7 @@ import java.util.stream.Collectors;
 /// Nodes of chosen versions, each in a process of its own.
 final class Nodes implements AutoCloseable {
     enum Version {
-        V0_1_0, V0_2_0, CURRENT;
+        V0_1_0, V0_2_0, V0_3_0, CURRENT;
 
         static Version of(Release release) {
             return valueOf(release.name());
@@ -114,9 +114,13 @@ final class Nodes implements AutoCloseable {
     }
 
     /// Kills the nodes, and waits until none can write to its directory.
-    @Override
-    public void close() {
+    void kill() {
         processes.values().forEach(Child::close);
         processes.values().forEach(process -> process.handle().onExit().join());
+    }
+
+    @Override
+    public void close() {
+        kill();
     }
 }

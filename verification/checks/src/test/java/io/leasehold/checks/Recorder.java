@@ -25,15 +25,23 @@ final class Recorder {
         Path scratch = Files.createTempDirectory(Project.MODULE.resolve("target"), "recording");
         Nodes.Version version = Nodes.Version.of(release);
         try (Nodes nodes = Nodes.startDurable(List.of(version), scratch);
-                ReleasedClient client = ReleasedClient.of(release, DurableClient.class, Link.TCP, nodes.addresses())) {
+                ReleasedClient client = ReleasedClient.of(release, DurableClient.class, Link.TCP, nodes.addresses());
+                ReleasedClient added = ReleasedClient.of(release, AddedClient.class, Link.TCP, nodes.addresses())) {
             // The snapshots get the first round and claim, and the logs the second.
+            added.run(AddedClient.Step.WRITE_ROUND);
+            added.run(AddedClient.Step.PASS_LOCK);
             for (Step step : List.of(Step.WRITE_ROUND, Step.CLAIM, Step.OUTGROW_LOGS, Step.WRITE_ROUND, Step.CLAIM, Step.STORE_ARENA,
                     Step.LOCK, Step.UNLOCK, Step.READ)) {
                 client.run(step);
             }
+            for (AddedClient.Step step : AddedClient.Step.values()) {
+                added.run(step);
+            }
             assertThat(Jvm.of("io.leasehold.tools.LeaseholdMain").classPath(version.classPath())
                     .arguments(List.of("dump", "--node", nodes.addresses().getFirst(), scratch.resolve("dump"))).builder().inheritIO()
                     .start().waitFor()).isZero();
+            // The node dies before its clients can release anything.
+            nodes.kill();
         }
         try (var out = new GZIPOutputStream(Files.newOutputStream(dumpOf(release)))) {
             Files.copy(scratch.resolve("dump"), out);

@@ -21,7 +21,8 @@ import java.util.stream.Stream;
 /// Where the history is absent, each method that needs it skips the calling test.
 enum Release {
     V0_1_0("74a6a51cea7650cafea06ac3c177903f71a30a3d"),
-    V0_2_0("548018e86703a519281229cfab1be4c80ea9bbef");
+    V0_2_0("548018e86703a519281229cfab1be4c80ea9bbef"),
+    V0_3_0("f959bddff2e4f7c515cbc7baf72df5b467b47f41");
 
     /// The modules of the BOM, and `test-support`, which `testkit` needs. Older releases lack some of them.
     private static final List<String> MODULES =

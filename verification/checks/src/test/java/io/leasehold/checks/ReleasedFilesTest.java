@@ -2,8 +2,10 @@ package io.leasehold.checks;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
+import static org.junit.jupiter.params.provider.EnumSource.Mode.EXCLUDE;
 
 import io.leasehold.lease.NodeOptions;
+import io.leasehold.rdma.Link;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.StructureInfo;
 import io.leasehold.testkit.Await;
@@ -24,8 +26,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 
-/// Opens the data directory and the dump that [Recorder] had 0.2.0 write. That node was killed, so its logs are still open.
+/// Opens the data directories and the dumps that [Recorder] had the releases write. Each node was killed, so its logs are still open.
 @Timeout(180)
 final class ReleasedFilesTest {
     private static final int ROUNDS = 2;
@@ -37,45 +42,83 @@ final class ReleasedFilesTest {
         return Leasehold.builder().embedded(NodeOptions.ofMemory(128 << 20), directory.resolve("data")).connect();
     }
 
-    @Test
-    void theDataDirectoryOpensWhole_andKeepsLaterWrites() throws Exception {
-        unpack(Recorder.directoryOf(Release.V0_2_0), directory.resolve("data"));
+    @ParameterizedTest
+    @EnumSource(mode = EXCLUDE, names = "V0_1_0")
+    void theDataDirectoryOpensWhole_andKeepsLaterWrites(Release release) throws Exception {
+        unpack(Recorder.directoryOf(release), directory.resolve("data"));
         for (int rounds = ROUNDS; rounds <= ROUNDS + 1; rounds++) {
             try (Leasehold client = startNode()) {
                 assertThat(client.describe("journal")).isPresent();
                 DurableData data = assertHolds(client, rounds);
                 data.assertObjectHolds(rounds);
                 data.writeRound();
+                if (release != Release.V0_2_0) {
+                    AddedData added = assertHoldsAdded(client, rounds);
+                    added.writeRound();
+                    assertThat(client.list()).extracting(StructureInfo::name).contains("token of passed", "token of kept");
+                    added.acquire("passed").unlock();
+                    added.acquire("kept").unlock();
+                }
             }
         }
     }
 
-    @Test
-    void theDumpRestoresWhole() throws Exception {
+    private void restore(Release release, Leasehold client) throws IOException {
         Path file = directory.resolve("dump");
-        try (var in = new GZIPInputStream(Files.newInputStream(Recorder.dumpOf(Release.V0_2_0)))) {
+        try (var in = new GZIPInputStream(Files.newInputStream(Recorder.dumpOf(release)))) {
             Files.copy(in, file);
         }
+        new Restorer(client, InstantSource.system(), new Progress(_ -> { }, () -> 0), Optional.empty(), false).read(file);
+    }
+
+    @Test
+    void theDumpOf020RestoresWhole() throws Exception {
         try (Leasehold client = startNode()) {
-            new Restorer(client, InstantSource.system(), new Progress(_ -> { }, () -> 0), Optional.empty(), false).read(file);
+            restore(Release.V0_2_0, client);
             assertHolds(client, ROUNDS);
             DurableClient.assertArenaHolds(client);
         }
     }
 
-    @Tag("long")
     @Test
-    void theDataDirectoryIsDumpedWhole_withoutBeingMigrated() throws Exception {
+    void theDumpOf030RestoresWhole() throws Exception {
+        // JCache needs an address.
+        try (Nodes nodes = Nodes.startDurable(List.of(Nodes.Version.CURRENT), directory);
+                Leasehold client = DurableClient.connect(Link.TCP, nodes.addresses())) {
+            DurableClient.awaitInSync(client, 1);
+            restore(Release.V0_3_0, client);
+            assertHolds(client, ROUNDS).assertObjectHolds(ROUNDS);
+            assertHoldsAdded(client, ROUNDS);
+            DurableClient.assertArenaHolds(client);
+            new VolatileData(client, DurableClient.list(nodes.addresses())).assertHolds();
+        }
+    }
+
+    @Tag("long")
+    @ParameterizedTest
+    @CsvSource({"V0_2_0, format=1", "V0_3_0, format=2"})
+    void theDataDirectoryIsDumpedWhole_withoutBeingMigrated(Release release, String format) throws Exception {
         Path stopped = directory.resolve("stopped");
-        unpack(Recorder.directoryOf(Release.V0_2_0), stopped);
+        unpack(Recorder.directoryOf(release), stopped);
         Progress progress = new Progress(_ -> { }, () -> 0);
         Path file = new Dumper(new DirectorySource(List.of(stopped), List.of(), progress), progress).write(directory.resolve("dump"));
         assertThat(progress.gaps()).isEmpty();
-        assertThat(stopped.resolve("identity")).content().startsWith("format=1");
+        assertThat(stopped.resolve("identity")).content().startsWith(format);
         try (Leasehold client = startNode()) {
             new Restorer(client, InstantSource.system(), progress, Optional.empty(), false).read(file);
             assertHolds(client, ROUNDS).assertObjectHolds(ROUNDS);
+            if (release != Release.V0_2_0) {
+                assertHoldsAdded(client, ROUNDS);
+            }
         }
+    }
+
+    private static AddedData assertHoldsAdded(Leasehold client, int rounds) {
+        assertThat(client.list()).extracting(StructureInfo::name, StructureInfo::replicas)
+                .containsAll(AddedData.NAMES.stream().map(name -> tuple(name, 1)).toList());
+        AddedData data = new AddedData(client, 1);
+        data.assertHolds(rounds);
+        return data;
     }
 
     private static DurableData assertHolds(Leasehold client, int rounds) {

@@ -1,0 +1,57 @@
+package io.leasehold.checks;
+
+import static io.leasehold.checks.Nodes.Version.CURRENT;
+import static io.leasehold.checks.Nodes.Version.V0_3_0;
+
+import io.leasehold.checks.UpgradeLoad.Step;
+import io.leasehold.rdma.Link;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Upgrades three members of the previous release one at a time, while a client of that release and a current one keep writing.
+// An interrupt does not end a read from a child process, so the timeout needs a thread of its own.
+@Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+final class RollingUpgradeTest {
+    @TempDir
+    Path directory;
+
+    @Test
+    void nothingIsLostOrAppliedTwice() throws Exception {
+        upgrade(Link.TCP, List.of(0, 1, 2));
+    }
+
+    @Test
+    @Tag("long")
+    void nothingIsLostOrAppliedTwice_overSharedMemory_whenTheFounderComesLast() throws Exception {
+        upgrade(Link.SHARED_MEMORY, List.of(2, 1, 0));
+    }
+
+    private void upgrade(Link link, List<Integer> order) throws Exception {
+        try (Nodes nodes = Nodes.startDurable(List.of(V0_3_0, V0_3_0, V0_3_0), directory);
+                ReleasedClient released = ReleasedClient.of(Release.V0_3_0, UpgradeLoad.class, link, nodes.addresses());
+                UpgradeLoad current = new UpgradeLoad(link, nodes.addresses())) {
+            run(released, current, Step.LISTEN, Step.BEGIN, Step.ADVANCE);
+            for (int node : order) {
+                nodes.stop(node);
+                // The other two need each other now, whatever their versions.
+                run(released, current, Step.ADVANCE);
+                nodes.restart(node, CURRENT);
+                current.awaitCaughtUp();
+                run(released, current, Step.ADVANCE);
+            }
+            run(released, current, Step.STOP, Step.CHECK);
+        }
+    }
+
+    private static void run(ReleasedClient released, UpgradeLoad current, Step... steps) throws Exception {
+        for (Step step : steps) {
+            released.begin(step);
+            current.run(step);
+            released.await(step);
+        }
+    }
+}
