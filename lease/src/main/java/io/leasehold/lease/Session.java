@@ -18,10 +18,12 @@ import io.leasehold.lease.internal.node.memory.PoolSize;
 import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeap;
 import io.leasehold.lease.internal.protocol.ControlMessage.Done;
 import io.leasehold.lease.internal.protocol.ControlMessage.FreeNamed;
+import io.leasehold.lease.internal.protocol.ControlMessage.ReadWallClock;
 import io.leasehold.lease.internal.protocol.ControlMessage.Report;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reported;
 import io.leasehold.lease.internal.protocol.ControlMessage.Unprotect;
 import io.leasehold.lease.internal.protocol.ControlMessage.Unprotected;
+import io.leasehold.lease.internal.protocol.ControlMessage.WallClock;
 import io.leasehold.lease.internal.protocol.Feature;
 import io.leasehold.lease.internal.time.SystemClock;
 import io.leasehold.rdma.EndpointAddress;
@@ -30,6 +32,7 @@ import io.leasehold.rdma.Tls;
 import io.leasehold.rdma.internal.shared.InternalApi;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -217,6 +220,14 @@ public final class Session implements AutoCloseable {
     @SuppressWarnings("exports")
     public Clients clients() {
         return ClientListing.atNode(nodes.only("clients"));
+    }
+
+    /// What the wall clock of the session's one node says; empty for a node of 0.3.0 or older. One control round trip.
+    @InternalApi
+    public Optional<Instant> wallClock() {
+        SessionCore core = nodes.only("wall clock");
+        return !core.offers(Feature.WALL_CLOCK) ? Optional.empty()
+                : Optional.of(Instant.ofEpochMilli(core.call("read the clock", new ReadWallClock(), WallClock.class).millis()));
     }
 
     /// The members of a cluster's session.

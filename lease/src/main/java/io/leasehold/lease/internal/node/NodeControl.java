@@ -88,7 +88,7 @@ public final class NodeControl implements ControlLoop.Turns {
         sessions = new SessionTable(options, epoch, fabric, wheel, servers, memory, calls, closer, loop::tell);
         reports = new NodeReports(options, epoch, fabric.backing(), sessions, servers, memory);
         requests = new RequestDesk(options, sessions, new LeaseDesk(rules, options.maxTerm().toNanos()), memory, reports,
-                new Seals(memory, sessions, tenants, fabric::atomics, wheel, clock), loop::run);
+                new Seals(memory, sessions, tenants, fabric::atomics, wheel, clock), wallClock, loop::run);
         connections = new ConnectionDesk(fabric, loop, sessions, servers, requests, calls, wheel, clock, closer);
     }
 

@@ -40,6 +40,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.OpenHeap;
 import io.leasehold.lease.internal.protocol.ControlMessage.OpenNamed;
 import io.leasehold.lease.internal.protocol.ControlMessage.PollNotices;
 import io.leasehold.lease.internal.protocol.ControlMessage.ReadRoster;
+import io.leasehold.lease.internal.protocol.ControlMessage.ReadWallClock;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
 import io.leasehold.lease.internal.protocol.ControlMessage.RecallWriters;
 import io.leasehold.lease.internal.protocol.ControlMessage.Relinquish;
@@ -56,10 +57,12 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Seal;
 import io.leasehold.lease.internal.protocol.ControlMessage.Unprotect;
 import io.leasehold.lease.internal.protocol.ControlMessage.Unseal;
 import io.leasehold.lease.internal.protocol.ControlMessage.Upgrade;
+import io.leasehold.lease.internal.protocol.ControlMessage.WallClock;
 import io.leasehold.lease.internal.protocol.ControlMessage.WriteRoster;
 import io.leasehold.lease.internal.protocol.LeaseMessage;
 import io.leasehold.lease.internal.protocol.RefusedException;
 import java.lang.System.Logger.Level;
+import java.time.InstantSource;
 import java.util.ArrayDeque;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -78,6 +81,7 @@ final class RequestDesk {
     private final Consumer<Runnable> controlThread;
     private final MemoryDesk memory;
     private final LongSupplier clock;
+    private final InstantSource wallClock;
     private final NodeReports reports;
     private final Seals seals;
     // Requests for memory that is free, but was not zeroed yet, or that leases hold up which are about to end.
@@ -87,7 +91,8 @@ final class RequestDesk {
     }
 
     RequestDesk(NodeOptions options, SessionTable sessions, LeaseDesk leases, MemoryDesk memory, NodeReports reports, Seals seals,
-            Consumer<Runnable> controlThread) {
+            InstantSource wallClock, Consumer<Runnable> controlThread) {
+        this.wallClock = wallClock;
         this.controlThread = controlThread;
         this.reports = reports;
         this.seals = seals;
@@ -124,7 +129,7 @@ final class RequestDesk {
                 connection.send(requestId, memory.upkeep().notices(session, new BeatReply(clientNanos, arrivedNanos, clock.getAsLong())));
                 connection.flush();
             }
-            case MoreKeys _, ReadRoster _, ListClients _ -> connection.send(requestId, answer(session, request));
+            case MoreKeys _, ReadRoster _, ListClients _, ReadWallClock _ -> connection.send(requestId, answer(session, request));
             default -> {
                 if (connection.isNew(session, requestId)) {
                     serveNew(session, requestId, request);
@@ -249,6 +254,7 @@ final class RequestDesk {
                 case EndSweep end -> memory.upkeep().endSweep(session, memory.heap(session, end.heap()), end);
                 case ListNames(long after) -> memory.index().page(session, after);
                 case ListClients(long after) -> new ClientPage(sessions.clients().page(session, after));
+                case ReadWallClock _ -> new WallClock(wallClock.millis());
                 case ReadRoster(int from) -> memory.roster().page(from);
                 case WriteRoster write -> memory.writeRoster(session, write.listings());
                 case Seal seal -> seals.seal(session, seal);

@@ -55,6 +55,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.OtherGrant;
 import io.leasehold.lease.internal.protocol.ControlMessage.PollNotices;
 import io.leasehold.lease.internal.protocol.ControlMessage.Range;
 import io.leasehold.lease.internal.protocol.ControlMessage.ReadRoster;
+import io.leasehold.lease.internal.protocol.ControlMessage.ReadWallClock;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
 import io.leasehold.lease.internal.protocol.ControlMessage.RecallWriters;
 import io.leasehold.lease.internal.protocol.ControlMessage.Relinquish;
@@ -73,6 +74,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Unprotect;
 import io.leasehold.lease.internal.protocol.ControlMessage.Unprotected;
 import io.leasehold.lease.internal.protocol.ControlMessage.Unseal;
 import io.leasehold.lease.internal.protocol.ControlMessage.Upgrade;
+import io.leasehold.lease.internal.protocol.ControlMessage.WallClock;
 import io.leasehold.lease.internal.protocol.ControlMessage.Welcome;
 import io.leasehold.lease.internal.protocol.ControlMessage.Wish;
 import io.leasehold.lease.internal.protocol.ControlMessage.WriteRoster;
@@ -116,7 +118,7 @@ import java.util.UUID;
 /// | 17 | RenameNamed | 145 | Names |
 /// | 18 | Report | 146 | RosterPage |
 /// | 19 | AcquireAll | 147 | ClientPage |
-/// | 20 | AcquireIn | | |
+/// | 20 | AcquireIn | 148 | WallClock |
 /// | 21 | Identify | | |
 /// | 22 | ReplaceNamed | | |
 /// | 23 | DestroyHeapById | | |
@@ -141,6 +143,7 @@ import java.util.UUID;
 /// | 42 | Unseal | | |
 /// | 43 | Forward | | |
 /// | 44 | ListClients | | |
+/// | 45 | ReadWallClock | | |
 ///
 /// A node drops the connection at an unknown opcode, so a client sends requests from 20 on only if the node offers their [Feature].
 public final class ControlCodec {
@@ -268,6 +271,7 @@ public final class ControlCodec {
             case EndSweep _ -> Opcode.END_SWEEP;
             case ListNames _ -> Opcode.LIST_NAMES;
             case ListClients _ -> Opcode.LIST_CLIENTS;
+            case ReadWallClock _ -> Opcode.READ_WALL_CLOCK;
             case AllocatePooled _ -> Opcode.ALLOCATE_POOLED;
             case AllocateLeased _ -> Opcode.ALLOCATE_LEASED;
             case Upgrade _ -> Opcode.UPGRADE;
@@ -296,6 +300,7 @@ public final class ControlCodec {
             case Count _ -> Opcode.COUNT;
             case Names _ -> Opcode.NAMES;
             case ClientPage _ -> Opcode.CLIENT_PAGE;
+            case WallClock _ -> Opcode.WALL_CLOCK;
         };
     }
 
@@ -354,6 +359,7 @@ public final class ControlCodec {
                 writer.u64(heap).u64(seal).u64(table).u64(offset).u64(expected).u64(word);
             case ListNames(long after) -> writer.u64(after);
             case ListClients(long after) -> writer.u64(after);
+            case ReadWallClock _ -> { }
             case AllocatePooled(String hint, long bytes) -> writer.text(hint, NAME_BYTES_MAX).u64(bytes);
             case AllocateLeased(String hint, Acquire acquire) -> writeAcquire(acquire, writer.text(hint, NAME_BYTES_MAX));
             case Upgrade(long lease, int access, LeaseMode mode, long term, long patience) ->
@@ -435,6 +441,7 @@ public final class ControlCodec {
                     writeRanges(sparse, RANGES_MAX, writer.u64(sweep).bool(hasGarbage));
             case RosterPage(long digest, List<Listing> listings) -> RosterCodec.write(listings, writer.u64(digest));
             case ClientPage page -> ClientsCodec.write(page.clients(), writer);
+            case WallClock(long millis) -> writer.u64(millis);
             case Count(int count) -> writer.u32(count);
             case Names(List<NameEntry> entries, long next) -> {
                 writer.count(entries.size(), NAMES_MAX, "names");
@@ -506,6 +513,7 @@ public final class ControlCodec {
             case Opcode.FORWARD -> new Forward(in.u64(), in.u64(), in.u64(), in.u64(), in.u64(), in.u64());
             case Opcode.LIST_NAMES -> new ListNames(in.u64());
             case Opcode.LIST_CLIENTS -> new ListClients(in.u64());
+            case Opcode.READ_WALL_CLOCK -> new ReadWallClock();
             case Opcode.ALLOCATE_POOLED -> new AllocatePooled(in.text(NAME_BYTES_MAX), in.u64());
             case Opcode.ALLOCATE_LEASED -> new AllocateLeased(in.text(NAME_BYTES_MAX), readAcquire(in));
             case Opcode.UPGRADE -> new Upgrade(in.u64(), in.u32(), in.oneOf(LeaseMode.values(), WireCode::of), in.u64(), in.u64());
@@ -569,6 +577,7 @@ public final class ControlCodec {
             case Opcode.NAMES -> new Names(in.list(NAMES_MAX, "names", ControlCodec::readName), in.u64());
             case Opcode.ROSTER_PAGE -> new RosterPage(in.u64(), RosterCodec.read(in));
             case Opcode.CLIENT_PAGE -> new ClientPage(ClientsCodec.read(in));
+            case Opcode.WALL_CLOCK -> new WallClock(in.u64());
             case Opcode.COUNT -> new Count(in.u32());
             default -> throw new MalformedMessageException("unknown opcode " + opcode);
         };
@@ -620,6 +629,7 @@ public final class ControlCodec {
         static final int UNSEAL = 42;
         static final int FORWARD = 43;
         static final int LIST_CLIENTS = 44;
+        static final int READ_WALL_CLOCK = 45;
 
         static final int FIRST_REPLY = 128;
         static final int WELCOME = 129;
@@ -641,6 +651,7 @@ public final class ControlCodec {
         static final int NAMES = 145;
         static final int ROSTER_PAGE = 146;
         static final int CLIENT_PAGE = 147;
+        static final int WALL_CLOCK = 148;
 
         private Opcode() {
         }

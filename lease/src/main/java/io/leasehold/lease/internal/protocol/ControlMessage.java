@@ -286,6 +286,14 @@ public sealed interface ControlMessage {
     record ClientPage(Clients clients) implements Reply {
     }
 
+    /// Asks a node with [Feature#WALL_CLOCK] for the time.
+    record ReadWallClock() implements Request {
+    }
+
+    /// Response to [ReadWallClock], counted from 1970.
+    record WallClock(long millis) implements Reply {
+    }
+
     /// Response to [ListNames].
     ///
     /// @param next where to go on; 0 at the end

@@ -34,7 +34,9 @@ public enum Feature {
     /// The node keeps a roster of its cluster, and seals and forwards heaps.
     MOVES(11),
     /// The node lists its clients.
-    CLIENTS(12);
+    CLIENTS(12),
+    /// The node tells the time of its wall clock.
+    WALL_CLOCK(13);
 
     private final int bit;
 

@@ -210,6 +210,13 @@ final class RecordedControlProtocolTest {
         assertRecorded(new Count(1), "044c900014000000080706050403020101000000");
     }
 
+    @Test
+    void theMessagesOfTheWallClockKeepTheirBytes() throws MalformedMessageException {
+        assertRecorded(new ControlMessage.ReadWallClock(), "044c2d00100000000807060504030201");
+        assertRecorded(new ControlMessage.WallClock(1), "044c94001800000008070605040302010100000000000000");
+        assertThat(Feature.decode(new byte[] {0, 0x20})).containsExactly(Feature.WALL_CLOCK);
+    }
+
     /// These are newer than the release.
     @Test
     void theMessagesOfListingKeepTheirBytes() throws MalformedMessageException {

@@ -31,6 +31,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.OpenHeap;
 import io.leasehold.lease.internal.protocol.ControlMessage.OpenNamed;
 import io.leasehold.lease.internal.protocol.ControlMessage.PollNotices;
 import io.leasehold.lease.internal.protocol.ControlMessage.ReadRoster;
+import io.leasehold.lease.internal.protocol.ControlMessage.ReadWallClock;
 import io.leasehold.lease.internal.protocol.ControlMessage.RecallWriters;
 import io.leasehold.lease.internal.protocol.ControlMessage.Relinquish;
 import io.leasehold.lease.internal.protocol.ControlMessage.RemoveWriter;
@@ -117,7 +118,7 @@ public final class Holdings {
             case OpenNamed _, Identify _, FreeNamed _, RenameNamed _, ReplaceNamed _, ListNames _, Report _ -> true;
             case OpenHeap _, DestroyHeap _, DestroyHeapById _, AddWriter _, RemoveWriter _, AllocateAs _, RetireAs _ -> true;
             case CountUnregistered _, BeginSweep _, RecallWriters _, MarkLive _, EndSweep _ -> true;
-            case WriteRoster _, Seal _, Unseal _, Forward _, ListClients _ -> true;
+            case WriteRoster _, Seal _, Unseal _, Forward _, ListClients _, ReadWallClock _ -> true;
             default -> false;
         };
     }
