@@ -2,6 +2,7 @@ package io.leasehold.lease;
 
 import io.leasehold.lease.internal.client.session.SessionNodes;
 import io.leasehold.lease.internal.names.ReservedNames;
+import io.leasehold.lease.internal.names.Roster;
 import io.leasehold.lease.internal.time.SystemClock;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
@@ -18,6 +19,7 @@ import java.util.UUID;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Where the named things of a cluster are: a word for each name, kept at three *registrars* and changed by compare-and-swap
@@ -69,11 +71,16 @@ final class Catalogue {
 
     /// What the registrars that respond say, in their order.
     ///
-    /// @param failure why another did not
-    record Poll(List<Integer> registrars, List<Entry> entries, @Nullable LeaseException failure) {
+    /// @param inherited what the nodes that are leaving have, if no registrar has a word
+    /// @param failure why another did not respond
+    record Poll(List<Integer> registrars, List<Entry> entries, List<Entry> inherited, @Nullable LeaseException failure) {
+        List<Entry> all() {
+            return Stream.concat(entries.stream(), inherited.stream()).toList();
+        }
+
         /// The words that are set, the one with the best claim first.
         List<Long> words() {
-            List<Long> all = entries.stream().map(Entry::word).filter(word -> word != 0).toList();
+            List<Long> all = all().stream().map(Entry::word).filter(word -> word != 0).toList();
             return all.stream().distinct().sorted(Comparator.comparing(this::isAgreed)
                     .thenComparing(word -> Collections.frequency(all, word))).toList().reversed();
         }
@@ -104,15 +111,20 @@ final class Catalogue {
 
     /// A lock's entry lies only beside the lock, because its node frees both.
     private List<Integer> registrars(String key) {
-        return key.startsWith(key("named memory", ReservedNames.LOCK_PREFIX)) ? List.of(nodes.roster().lockNode())
-                : nodes.roster().registrars();
+        return isOfLock(key) ? List.of(nodes.roster().lockNode()) : nodes.roster().registrars();
     }
 
-    /// The word that the first registrar that seems well knows to count; 0 if it knows of none.
+    private static boolean isOfLock(String key) {
+        return key.startsWith(key("named memory", ReservedNames.LOCK_PREFIX));
+    }
+
+    /// The word that one registrar knows to count; 0 if it knows of none. It prefers one that has just responded.
     long glance(String key) {
+        Roster roster = nodes.roster();
+        roster.compare();
         try {
-            return registrars(key).stream().filter(nodes::seemsWell).findFirst().map(node -> read(node, key)).filter(Entry::isAgreed)
-                    .map(Entry::word).orElse(0L);
+            return registrars(key).stream().filter(nodes::seemsWell).min(Comparator.comparing(node -> !roster.isConnected(node)))
+                    .map(node -> read(node, key)).filter(Entry::isAgreed).map(Entry::word).orElse(0L);
         } catch (NodeUnavailableException _) {
             return 0;
         }
@@ -137,7 +149,23 @@ final class Catalogue {
                 }
             }
         }
-        return new Poll(registrars, List.copyOf(entries.values()), failure);
+        boolean isUnknown = entries.values().stream().allMatch(entry -> entry.word == 0);
+        return new Poll(registrars, List.copyOf(entries.values()), isUnknown ? inherited(key, registrars) : List.of(), failure);
+    }
+
+    /// Several registrars may be leaving at once, before those that take their places have got the names.
+    private List<Entry> inherited(String key, List<Integer> registrars) {
+        List<Entry> entries = new ArrayList<>();
+        for (int node : isOfLock(key) ? List.<Integer>of() : nodes.roster().leaving()) {
+            try {
+                if (!registrars.contains(node) && nodes.seemsWell(node)) {
+                    entries.add(read(node, key));
+                }
+            } catch (NodeUnavailableException _) {
+                // It counts as a registrar that is down.
+            }
+        }
+        return entries;
     }
 
     /// Two of three suffice. In a smaller cluster the first does, and is needed.

@@ -14,6 +14,7 @@ import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Opens, makes and frees the named things of a cluster by its [Catalogue]. Thread-safe.
@@ -115,7 +116,7 @@ final class ClusterNames {
         Place home = new Place(Catalogue.node(word), ReservedNames.local(name, word));
         List<Place> places = new ArrayList<>();
         if (kind.isSpread) {
-            nodes.roster().registrars().stream().filter(nodes.numbers()::contains)
+            Stream.concat(nodes.roster().registrars().stream(), nodes.roster().leaving().stream()).filter(nodes.numbers()::contains)
                     .forEach(node -> places.add(new Place(node, ReservedNames.piece(home.local, 0))));
         }
         places.addFirst(home);
@@ -190,14 +191,14 @@ final class ClusterNames {
         for (long word : poll.words()) {
             Place place = new Place(Catalogue.node(word), ReservedNames.local(name, word));
             boolean isDestroyed = destroyIfReachable(kind, place.node, place.local, destroy);
-            for (Catalogue.Entry entry : kind.isSpread ? poll.entries() : List.<Catalogue.Entry>of()) {
+            for (Catalogue.Entry entry : kind.isSpread ? poll.all() : List.<Catalogue.Entry>of()) {
                 isDestroyed |= destroyIfReachable(kind, entry.registrar(), ReservedNames.piece(place.local, 0),
                         isDestroyed ? kind.destroy : destroy);
             }
             sweepParts(kind, name, word);
             isFreed |= isDestroyed;
         }
-        for (Catalogue.Entry entry : poll.entries()) {
+        for (Catalogue.Entry entry : poll.all()) {
             try {
                 isFreed |= entry.word() != 0 && catalogue.swap(entry, 0);
             } catch (LeaseException e) {

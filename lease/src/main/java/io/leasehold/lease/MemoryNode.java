@@ -2,16 +2,23 @@ package io.leasehold.lease;
 
 import com.google.common.base.Preconditions;
 import io.leasehold.lease.call.CallProvider;
+import io.leasehold.lease.internal.client.control.Enquirer;
+import io.leasehold.lease.internal.client.session.RosterWatch;
 import io.leasehold.lease.internal.membership.Registration;
+import io.leasehold.lease.internal.names.DurableIdentity;
 import io.leasehold.lease.internal.names.Listing;
 import io.leasehold.lease.internal.node.NodeControl;
+import io.leasehold.lease.internal.node.NodeRoster;
 import io.leasehold.lease.internal.node.fabric.NodeFabric;
 import io.leasehold.lease.internal.node.grant.ControlConnection;
 import io.leasehold.lease.internal.node.grant.LeaseRegister;
 import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.RdmaDevice;
+import io.leasehold.rdma.RdmaException;
 import io.leasehold.rdma.Rendezvous;
+import io.leasehold.rdma.Tls;
 import io.leasehold.rdma.internal.shared.InternalApi;
+import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.rdma.internal.stream.StreamHandler;
 import io.leasehold.rdma.internal.stream.StreamRequest;
 import io.leasehold.rdma.text.FileWatch;
@@ -19,11 +26,12 @@ import java.lang.System.Logger.Level;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.List;
 import java.util.SplittableRandom;
+import java.util.UUID;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -48,6 +56,7 @@ public final class MemoryNode implements AutoCloseable {
     private final EndpointAddress address;
     private final EndpointAddress advertised;
     private final AtomicBoolean closed = new AtomicBoolean();
+    private final CountDownLatch closing = new CountDownLatch(1);
 
     private MemoryNode(NodeOptions options, NodeSettings settings, NodeFabric fabric, NodeControl control, FileWatch files) {
         this.files = files;
@@ -112,16 +121,35 @@ public final class MemoryNode implements AutoCloseable {
                 files = settings.tls().watch(replication == null ? "" : AccessPolicy.NODE_PRINCIPAL);
             }
             SecureRandom secret = new SecureRandom();
-            NodeControl control = new NodeControl(options, settings.pools(), newEpoch(secret), new SplittableRandom(secret.nextLong()),
-                    fabric, InstantSource.system(), replication);
+            NodeRoster.Self self = new NodeRoster.Self(options.node(), newEpoch(secret), settings.clusterName(),
+                    settings.stated(fabric.listener().address()), replication instanceof DurableIdentity durable ? durable : null);
+            NodeControl control = new NodeControl(options, settings.pools(), self, new SplittableRandom(secret.nextLong()), fabric,
+                    InstantSource.system(), replication);
             control.start();
             ready.complete(control);
-            return new MemoryNode(options, settings, fabric, control, files);
+            MemoryNode node = new MemoryNode(options, settings, fabric, control, files);
+            if (owned) {
+                CompletableFuture<Void> _ = control.whenEnrolled().thenRun(() -> Threads.daemon("leasehold-roster-watch-" + options.node())
+                        .start(() -> node.watchRoster(settings.tls(), secret)));
+            }
+            return node;
         } catch (RuntimeException | Error e) {
             ready.completeExceptionally(e);
             files.close();
             fabric.close();
             throw e;
+        }
+    }
+
+    /// The watch has a device of its own, so that it takes nothing of what the node's limits promise to clients.
+    private void watchRoster(Tls tls, SecureRandom secret) {
+        SessionOptions asking = SessionOptions.defaults().withDevice(options.device().withAddress(options.device().host(), 0))
+                .withTimeouts(RosterWatch.PERIOD, SessionOptions.defaults().requestTimeout());
+        try (RdmaDevice device = RdmaDevice.open(asking.device(), tls)) {
+            new RosterWatch(new Enquirer(device, asking, () -> new UUID(secret.nextLong(), secret.nextLong()), asking.clock()),
+                    () -> await(control.standing(), "respond"), () -> await(control.roster(), "respond"), control::learn).run(closing);
+        } catch (RdmaException e) {
+            LOG.log(Level.WARNING, "the node cannot read the rosters of the other members, and so may not learn if it is discarded", e);
         }
     }
 
@@ -153,7 +181,7 @@ public final class MemoryNode implements AutoCloseable {
     /// @param at its address; empty once it has left
     @InternalApi
     public void announce(int member, long generation, boolean isActive, String at) {
-        control.learn(List.of(Listing.first(member, generation, isActive, at)));
+        control.announce(Listing.first(member, generation, isActive, at));
     }
 
     /// Where sessions connect to.
@@ -256,6 +284,7 @@ public final class MemoryNode implements AutoCloseable {
         if (!closed.compareAndSet(false, true)) {
             return;
         }
+        closing.countDown();
         files.close();
         if (!control.stop(STOP_TIMEOUT_MILLIS)) {
             LOG.log(Level.ERROR, "the control thread of the node at {0} did not end in {1} ms; its device objects are closed all "

@@ -101,7 +101,7 @@ public final class NodeMain {
                     parsed = parsed.listedIn(discovery.listedNodes());
                 }
             }
-            NodeSettings settings = parsed.setup().settings();
+            NodeSettings settings = parsed.setup().builder().clusterName(parsed.cluster()).build();
             if (!settings.tls().authenticates() && !NodeSetup.isLoopback(parsed.device().host())) {
                 err.println("leasehold node: warning: the node listens at " + parsed.device().host() + " without authentication, so whoever"
                         + " reaches it may read and change all data; see --tls-cert with --tokens or --tls-ca");

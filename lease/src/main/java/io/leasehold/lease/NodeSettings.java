@@ -2,10 +2,13 @@ package io.leasehold.lease;
 
 import com.google.common.base.Preconditions;
 import com.google.common.collect.Range;
+import com.google.common.hash.Hashing;
 import io.leasehold.lease.internal.node.memory.PoolSize;
+import io.leasehold.lease.internal.protocol.RosterCodec;
 import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.Tls;
 import io.leasehold.rdma.text.HostPort;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -23,8 +26,10 @@ public final class NodeSettings {
     private final List<PoolSize> pools;
     private final Duration electionTimeout;
     private final int threads;
+    private final String clusterName;
 
     private NodeSettings(Builder builder) {
+        clusterName = builder.clusterName;
         tls = builder.tls;
         advertised = builder.advertised;
         pools = List.copyOf(builder.pools.values());
@@ -61,6 +66,18 @@ public final class NodeSettings {
         return pools;
     }
 
+    String clusterName() {
+        return clusterName;
+    }
+
+    /// The address that the node states to its cluster, or an empty one if it listens at all of its host's and advertises none.
+    String stated(EndpointAddress listening) {
+        EndpointAddress at = advertised(listening);
+        // A restarted node has another device at the same port.
+        return at.host().matches("0\\.0\\.0\\.0|\\[[0:]+]") ? ""
+                : (at.port() == 0 ? at : new EndpointAddress(at.provider(), at.host(), at.port(), 0)).toString();
+    }
+
     EndpointAddress advertised(EndpointAddress listening) {
         return advertised == null ? listening
                 : new EndpointAddress(listening.provider(), advertised.host(), advertised.port().orElse(listening.port()),
@@ -76,6 +93,7 @@ public final class NodeSettings {
 
         private final Map<String, PoolSize> pools = new LinkedHashMap<>();
         private Tls tls = Tls.NONE;
+        private String clusterName = "";
         private @Nullable HostPort advertised;
         private Duration electionTimeout = Duration.ofMillis(500);
         private int threads = Math.clamp(Runtime.getRuntime().availableProcessors() / 2, 1, USUAL_THREADS_MAX);
@@ -137,6 +155,13 @@ public final class NodeSettings {
         /// Returns the settings.
         public NodeSettings build() {
             return new NodeSettings(this);
+        }
+
+        /// Clients take volatile nodes with different names for different clusters.
+        Builder clusterName(String name) {
+            clusterName = name.getBytes(StandardCharsets.UTF_8).length <= RosterCodec.TEXT_BYTES_MAX ? name
+                    : Hashing.sha256().hashString(name, StandardCharsets.UTF_8).toString();
+            return this;
         }
     }
 }

@@ -91,7 +91,7 @@ record NodeSetup(Map<NodeFlag, String> values) {
     }
 
     /// Reads the certificates and the tokens.
-    NodeSettings settings() {
+    NodeSettings.Builder builder() {
         NodeSettings.Builder settings = get(NodeFlag.POOLS, NodeSetup::withPools).orElseGet(NodeSettings::builder);
         get(NodeFlag.ADVERTISE, Function.identity()).ifPresent(settings::advertise);
         get(NodeFlag.ELECTION_TIMEOUT, NodeSetup::electionTimeout).ifPresent(settings::electionTimeout);
@@ -102,7 +102,7 @@ record NodeSetup(Map<NodeFlag, String> values) {
             get(NodeFlag.TOKENS, Path::of).ifPresent(tls::acceptTokens);
             settings.tls(tls.build());
         });
-        return settings.build();
+        return settings;
     }
 
     Optional<InetSocketAddress> http() {

@@ -93,7 +93,7 @@ public final class Session implements AutoCloseable {
     public static Session connect(EndpointAddress node, SessionOptions options, Tls tls) {
         RdmaDevice device = RdmaDevice.open(options.device(), tls);
         try {
-            return new Session(new SessionLife(device, true, () -> node, options, RANDOM_IDS, SessionLife.Kind.KEPT).first(), true);
+            return new Session(SessionLife.kept(device, true, node, options, RANDOM_IDS).first(), true);
         } catch (RuntimeException e) {
             device.close();
             throw e;
@@ -102,7 +102,9 @@ public final class Session implements AutoCloseable {
 
     /// Connects to the nodes of a cluster with a device of its own: to one of them now, to the others when they are needed.
     ///
-    /// @throws NodeUnavailableException if none can be reached within [SessionOptions#connectTimeout()] each
+    /// The session binds to the cluster that most of the nodes belong to, and takes the nodes of another for down.
+    ///
+    /// @throws NodeUnavailableException if none can be reached within [SessionOptions#connectTimeout()] each, or no cluster has a majority
     public static Session connect(Cluster cluster, SessionOptions options) {
         return connect(cluster, options, Tls.NONE);
     }
@@ -215,6 +217,14 @@ public final class Session implements AutoCloseable {
         return names != null ? this : new Session(ClusterNodes.around(nodes.any().life(), Cluster.IDLE_TIMEOUT));
     }
 
+    /// Whether the session is a cluster's, or its node knows of a cluster that it belongs to. It may have to ask the node.
+    ///
+    /// @throws NodeUnavailableException if it has to, and the node is unreachable
+    @InternalApi
+    public boolean hasPeers() {
+        return names != null || nodes.any().life().hasPeers();
+    }
+
     /// The other clients of the session's one node.
     @InternalApi
     @SuppressWarnings("exports")
@@ -286,7 +296,7 @@ public final class Session implements AutoCloseable {
 
     /// As [#connect(RdmaDevice, EndpointAddress, SessionOptions)], with a chosen id.
     static Session connect(RdmaDevice device, EndpointAddress node, SessionOptions options, Supplier<UUID> ids) {
-        return new Session(new SessionLife(device, false, () -> node, options, ids, SessionLife.Kind.KEPT).first(), true);
+        return new Session(SessionLife.kept(device, false, node, options, ids).first(), true);
     }
 
     /// Acquires a lease on whatever lies at the request's address now. For memory that others may free, use

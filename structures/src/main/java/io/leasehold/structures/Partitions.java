@@ -1,7 +1,9 @@
 package io.leasehold.structures;
 
 import com.google.common.base.Preconditions;
+import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.LeaseConflictException;
+import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.internal.names.Roster;
 import io.leasehold.rdma.internal.shared.InternalApi;
@@ -16,6 +18,10 @@ import java.util.function.Consumer;
 /// Moves the partitions of a cluster's unreplicated maps, for the commands `rebalance` and `drain`. Either can be interrupted and repeated.
 @InternalApi
 public final class Partitions {
+    /// How often a drain looks again before it refuses.
+    private static final int ROUNDS_MAX = 5;
+    private static final long CREATION_NANOS = 100_000_000;
+
     private final Opener opener;
     private final Roster roster;
     private final Consumer<String> progress;
@@ -36,11 +42,25 @@ public final class Partitions {
 
     /// Makes members of all nodes that the client has named, and gives each its share of each map.
     public void rebalance() {
-        roster.admitAll();
+        roster.admitAll(progress);
+        vacateAbsentRegistrars();
         Balancer balancer = new Balancer(opener, progress);
         opener.session().nodes().stream().filter(node -> !balancer.responds(node))
                 .forEach(node -> progress.accept("node " + node + " does not respond, so its partitions stay there"));
         balancer.balance();
+    }
+
+    /// Clients expect the names at nodes 0 to 2. After a restart of all nodes, none remembers that some of those were drained.
+    private void vacateAbsentRegistrars() {
+        List<Integer> members = opener.session().nodes();
+        List<Integer> absent = roster.registrars().stream().filter(node -> !members.contains(node) && node < members.getLast()).toList();
+        if (!absent.isEmpty() && !opener.session().isDurable()) {
+            Preconditions.checkState(Balancer.isSelfContained(opener.session()), "the nodes %s would keep the cluster's names, and were not"
+                    + " given. Name all nodes, or give each of those up by `drain N --discard`", absent);
+            roster.vacate(absent);
+            progress.accept("the cluster has no nodes " + absent + ", so the nodes " + roster.registrars().stream()
+                    .filter(members::contains).toList() + " keep its names");
+        }
     }
 
     /// Moves one partition, whatever that does to the balance. It does nothing if there is no such map.
@@ -53,41 +73,79 @@ public final class Partitions {
     /// @param discard whether to give up what cannot move, or all that the node holds if it is down
     /// @throws IllegalStateException if something would be lost otherwise, or no node would be left
     public void drain(int node, boolean discard) {
-        roster.admitAll();
+        roster.admitAll(progress);
         List<Integer> members = opener.session().nodes();
         Preconditions.checkArgument(members.contains(node) || roster.hasLeft(node) || roster.registrars().contains(node),
                 "the cluster has no node %s, only %s", node, members);
         if (opener.session().successor(Duration.ZERO).usage().stream().anyMatch(usage -> usage.node() == node)) {
-            empty(node, discard);
+            // A drain that is sure to be refused leaves the node as it is.
+            awaitMovable(node, discard);
+            for (int attempts = 0; !tryRemove(node, discard); attempts++) {
+                Preconditions.checkState(attempts < ROUNDS_MAX, "other commands keep changing the state of node %s; try again", node);
+            }
         } else {
             Preconditions.checkState(discard || roster.hasLeft(node),
                     "node %s does not respond; start it, or give up what it holds without replicas by --discard", node);
+            roster.discard(node);
         }
-        Retry.Policy untilUnlocked = (failure, _) -> failure instanceof LeaseConflictException;
-        opener.connected("removing node " + node, TimeLimit.DEFAULT, untilUnlocked, now -> {
-            roster.remove(node, discard);
-            return now;
-        });
         Balancer rest = new Balancer(opener, progress);
         if (discard) {
             rest.replaceLost(node);
         }
     }
 
-    private void empty(int node, boolean discard) {
-        requireMovable(new Balancer(opener, progress), node, discard);
-        roster.retire(node);
-        // Clients may have put more there until now.
-        Balancer balancer = new Balancer(opener, progress);
-        requireMovable(balancer, node, discard);
-        balancer.empty(node);
+    /// Returns false if another command has let the node take new memory meanwhile.
+    private boolean tryRemove(int node, boolean discard) {
+        Roster.Departure departure = roster.retire(node).orElse(null);
+        if (departure == null) {
+            return true;
+        }
+        try {
+            empty(node, discard);
+            Retry.Policy untilUnlocked = (failure, _) -> failure instanceof LeaseConflictException;
+            return opener.connected("removing node " + node, TimeLimit.DEFAULT, untilUnlocked, _ -> departure.complete(discard));
+        } catch (IllegalStateException | CapacityException | LeaseConflictException refusal) {
+            try {
+                // Two drains that refuse because of each other would otherwise leave no node that takes anything.
+                departure.cancel();
+            } catch (LeaseException e) {
+                refusal.addSuppressed(e);
+            }
+            throw refusal;
+        }
     }
 
-    private static void requireMovable(Balancer balancer, int node, boolean discard) {
-        Preconditions.checkState(balancer.responds(node), "node %s has stopped responding; try again", node);
-        Preconditions.checkState(balancer.targets().stream().anyMatch(other -> other != node), "no other node could replace node %s", node);
-        Preconditions.checkState(discard || balancer.immovable(node).isEmpty(), "node %s holds %s, and only partitioned maps and replicated"
-                + " structures can move. Dump and destroy those, and restore them afterwards; or give them up by --discard", node,
-                balancer.immovable(node));
+    /// Moves partitions until the node itself lists none. It takes no new ones, but a move that has begun before may still end there.
+    private void empty(int node, boolean discard) {
+        for (int rounds = 0;; rounds++) {
+            Balancer balancer = awaitMovable(node, discard);
+            List<String> unmoved = balancer.unmoved(node, discard);
+            Preconditions.checkState(unmoved.isEmpty() || rounds < ROUNDS_MAX, "node %s still holds parts of %s. Try again when no other"
+                    + " command is moving them; if their partitions were lost, give them up by --discard", node, unmoved);
+            balancer.empty(node);
+            if (unmoved.isEmpty()) {
+                return;
+            }
+        }
+    }
+
+    /// A map that a client is creating just now cannot be told from a structure that cannot move.
+    private Balancer awaitMovable(int node, boolean discard) {
+        for (int rounds = 0;; rounds++) {
+            Balancer balancer = new Balancer(opener, progress);
+            if (roster.hasLeft(node)) {
+                return balancer;
+            }
+            Preconditions.checkState(balancer.responds(node), "node %s has stopped responding; try again", node);
+            Preconditions.checkState(balancer.targets().stream().anyMatch(other -> other != node), "no other node could replace node %s",
+                    node);
+            List<String> immovable = balancer.immovable(node);
+            if (immovable.isEmpty() || (discard && rounds == ROUNDS_MAX)) {
+                return balancer;
+            }
+            Preconditions.checkState(rounds < ROUNDS_MAX, "node %s holds %s, and only partitioned maps and replicated structures can move."
+                    + " Dump and destroy those, and restore them afterwards; or give them up by --discard", node, immovable);
+            opener.pacing().pause(CREATION_NANOS);
+        }
     }
 }

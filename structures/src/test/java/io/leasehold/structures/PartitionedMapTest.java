@@ -19,6 +19,7 @@ import io.leasehold.lease.PolicyFile;
 import io.leasehold.lease.RemoteHeap;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.internal.names.HeapSeal;
+import io.leasehold.lease.internal.names.Roster;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.Link;
 import io.leasehold.structures.internal.map.PartitionMover;
@@ -237,7 +238,9 @@ final class PartitionedMapTest {
         cluster.start(0, 1, 2);
         RemoteLock lock = cluster.client(0, 1, 2).lock("l");
         assertThat(lock.tryLock()).isTrue();
-        assertThatThrownBy(() -> cluster.client(0, 1, 2).session().roster().remove(0, true)).isInstanceOf(LeaseConflictException.class);
+        Roster roster = cluster.client(0, 1, 2).session().roster();
+        roster.admitAll(cluster.progress::add);
+        assertThatThrownBy(() -> roster.retire(0).orElseThrow().complete(true)).isInstanceOf(LeaseConflictException.class);
         lock.unlock();
         cluster.operator(0, 1, 2).drain(0, false);
         assertThat(lock.tryLock()).isTrue();

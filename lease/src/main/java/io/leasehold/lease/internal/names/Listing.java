@@ -10,6 +10,8 @@ import java.util.Comparator;
 /// @param address empty for a node that has left
 public record Listing(int node, long version, boolean isActive, String address) {
     public static final int NODES_MAX = 1024;
+    /// The lower half of the version of a discarded node. No change that the node itself has accepted is later.
+    private static final long DISCARDED = 0xffff_ffffL;
     private static final Comparator<Listing> AGE = Comparator.comparingLong(Listing::version).thenComparing(Listing::hasLeft)
             .thenComparing(listing -> !listing.isActive).thenComparing(Listing::address);
 
@@ -21,11 +23,34 @@ public record Listing(int node, long version, boolean isActive, String address) 
         return new Listing(node, generation << Integer.SIZE, isActive, address);
     }
 
+    /// Stands for the listing of a node that no roster has yet.
+    public static Listing absent(int node) {
+        return new Listing(node, -1, false, "");
+    }
+
+    /// Says that a node was given up while it did not respond.
+    public static Listing discarded(int node, long generation) {
+        return new Listing(node, generation << Integer.SIZE | DISCARDED, false, "");
+    }
+
     public long generation() {
         return version >> Integer.SIZE;
     }
 
     public boolean hasLeft() {
         return address.isEmpty();
+    }
+
+    public boolean isAbsent() {
+        return version < 0;
+    }
+
+    public boolean isDiscarded() {
+        return hasLeft() && !isAbsent() && (version & DISCARDED) == DISCARDED;
+    }
+
+    /// Whether this gives the number of `earlier` to a node at another address.
+    public boolean replaces(Listing earlier) {
+        return version > earlier.version && !hasLeft() && !address.equals(earlier.address);
     }
 }

@@ -52,6 +52,11 @@ public final class ReservedNames {
         return PART.matcher(name).matches();
     }
 
+    /// Whether a node holds `name` for its cluster: it is a part, a piece or a catalogue entry.
+    public static boolean isOfCluster(String name) {
+        return !name.startsWith(LIBRARY_PREFIX) && (isLikePart(name) || PIECE.matcher(name).matches() || isInternal(name));
+    }
+
     /// The name of a *piece*: a further heap that is destroyed with the cluster's heap `local`. Piece 0 is a copy of the root, to which the
     /// name leads when the root's node is down or has lost it.
     public static String piece(String local, long id) {

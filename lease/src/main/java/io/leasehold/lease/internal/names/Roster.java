@@ -1,11 +1,20 @@
 package io.leasehold.lease.internal.names;
 
 import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
 
 /// What a cluster's session knows of the members, and how an operator changes them. Thread-safe.
 public interface Roster {
+    /// The id of the cluster that the session has bound to, or 0 if its nodes state none. It asks nobody. The id changes only when a
+    /// cluster that was founded anew has taken the place of the whole of that one.
+    long cluster();
+
     /// The nodes that have the catalogue. The session may not know all of them.
     List<Integer> registrars();
+
+    /// The nodes that are being emptied. They may have names that the registrars have yet to get.
+    List<Integer> leaving();
 
     /// The node that has the unreplicated locks and their names.
     int lockNode();
@@ -18,21 +27,45 @@ public interface Roster {
     /// Whether nothing suggests that the node is down.
     boolean seemsWell(int node);
 
+    /// Whether the session can ask the node without connecting first.
+    boolean isConnected(int node);
+
     /// Whether a node is new enough to keep a roster, and to let a heap move.
     boolean offersMoves(int node);
 
     /// Learns what the registrars that respond know.
     void refresh();
 
-    /// Makes members of the nodes that the program has named or discovered, and tells all members.
-    void admitAll();
+    /// As [#refresh], but most of the registrars suffice. A client does this before it believes a single node, which may have been
+    /// discarded without knowing it.
+    void compare();
 
-    /// Tells all members that `node` gets nothing new.
-    void retire(int node);
-
-    /// Tells all members that `node` has left.
+    /// Makes members of the nodes that the program has named or discovered, and tells all members. A volatile cluster gets its id as soon
+    /// as all members respond.
     ///
-    /// @param mayBeDown whether to go on if it does not respond
-    /// @throws io.leasehold.lease.LeaseConflictException while it has a lock that is in use
-    void remove(int node, boolean mayBeDown);
+    /// @param notes gets a sentence for each node that stays out
+    /// @throws IllegalStateException before any change, if the nodes belong to several clusters or two have one number
+    void admitAll(Consumer<String> notes);
+
+    /// Tells all members that these numbers have no nodes, so that others take their roles.
+    void vacate(List<Integer> numbers);
+
+    /// Has a node take nothing new, and tells all members. The result is empty if it has left already.
+    Optional<Departure> retire(int node);
+
+    /// Tells all members that a node which does not respond has left. The node drops all that it holds for the cluster once it hears that.
+    void discard(int node);
+
+    /// A node that has taken nothing new since [#retire] returned, unless another command has changed that.
+    interface Departure {
+        /// Has the node take new memory again, unless it was leaving before.
+        void cancel();
+
+        /// Has the node leave, and tells all members.
+        ///
+        /// @param discards whether the node drops what it still holds for the cluster
+        /// @return false if the node may have taken something meanwhile; it has not left then
+        /// @throws io.leasehold.lease.LeaseConflictException while it has a lock that is in use
+        boolean complete(boolean discards);
+    }
 }

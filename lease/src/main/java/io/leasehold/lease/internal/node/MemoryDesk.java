@@ -3,8 +3,6 @@ package io.leasehold.lease.internal.node;
 import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.HeapKind;
 import io.leasehold.lease.NodeOptions;
-import io.leasehold.lease.internal.names.Listing;
-import io.leasehold.lease.internal.names.ReservedNames;
 import io.leasehold.lease.internal.node.call.CallTargets;
 import io.leasehold.lease.internal.node.call.Permit;
 import io.leasehold.lease.internal.node.call.Tenants;
@@ -52,7 +50,6 @@ import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Serves the requests about memory: who may use what, and what is named how. For the control thread.
@@ -88,7 +85,7 @@ public final class MemoryDesk implements Tenants.Heaps {
 
     /// @param evict ends all leases on memory, and refuses the requests for it, before it is freed
     /// @param letExpire has those of some leases that exclude nobody not be extended any more
-    MemoryDesk(NodeOptions options, NodeMemory memory, CallTargets callTargets, Consumer<Allocation> evict,
+    MemoryDesk(NodeOptions options, NodeRoster.Self self, NodeMemory memory, CallTargets callTargets, Consumer<Allocation> evict,
             Consumer<Collection<Claim>> letExpire) {
         LongSupplier clock = options.clock();
         this.memory = memory;
@@ -99,7 +96,7 @@ public final class MemoryDesk implements Tenants.Heaps {
         upkeep = new HeapUpkeep(heaps, shortage, clock, memory.bytes());
         catalogue = new CatalogueEntries(memory);
         index = new NameIndex(permissions);
-        roster = new NodeRoster(options.node(), permissions, () -> clusterLocks().anyMatch(Allocation::isLeased));
+        roster = new NodeRoster(self, permissions, new ClusterMemory(named.values(), this::freeName, heaps.values(), this::destroy));
         waits = new MemoryWaits(this, shortage, permissions, letExpire, clock);
         sessionAllocations = new SessionAllocations(this, memory, permissions);
     }
@@ -128,19 +125,6 @@ public final class MemoryDesk implements Tenants.Heaps {
 
     NodeRoster roster() {
         return roster;
-    }
-
-    Reply writeRoster(NodeSession session, List<Listing> news) throws RefusedException {
-        Reply reply = roster.write(session, news);
-        if (roster.hasLeft()) {
-            clusterLocks().toList().forEach(this::freeName);
-        }
-        return reply;
-    }
-
-    private Stream<Allocation> clusterLocks() {
-        return named.values().stream().filter(space -> ReservedNames.isLock(space.target().name(), space.lengthBytes())
-                && ReservedNames.isLikePart(space.target().name()));
     }
 
     MemoryWaits waits() {

@@ -19,6 +19,7 @@ import io.leasehold.lease.internal.node.memory.NodeMemory;
 import io.leasehold.lease.internal.node.memory.PoolSize;
 import io.leasehold.lease.internal.protocol.ControlMessage.Failed;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
+import io.leasehold.lease.internal.protocol.ControlMessage.Standing;
 import io.leasehold.lease.internal.time.TimingWheel;
 import io.leasehold.rdma.ConnectionRequest;
 import java.lang.System.Logger.Level;
@@ -65,11 +66,10 @@ public final class NodeControl implements ControlLoop.Turns {
     private long tidyNanos = Long.MAX_VALUE;
     private final List<Runnable> due = new ArrayList<>();
 
-    /// @param epoch a number that no other run of this node has; not 0
     /// @param chance unknown to clients
-    public NodeControl(NodeOptions options, List<PoolSize> pools, long epoch, RandomGenerator chance, NodeFabric fabric,
+    public NodeControl(NodeOptions options, List<PoolSize> pools, NodeRoster.Self self, RandomGenerator chance, NodeFabric fabric,
             InstantSource wallClock, @Nullable CallProvider replication) {
-        this.epoch = epoch;
+        epoch = self.epoch();
         this.fabric = fabric;
         clock = options.clock();
         wheel = new TimingWheel<>(clock.getAsLong());
@@ -77,7 +77,7 @@ public final class NodeControl implements ControlLoop.Turns {
         reviewedNanos = clock.getAsLong();
         loop = new ControlLoop("leasehold-node-" + options.node(), clock, this);
         // Sessions need memory, and memory that is freed needs sessions: the one reference that goes backwards.
-        memory = new MemoryDesk(options, new NodeMemory(fabric.memory(), pools, fabric.parts().size(), chance),
+        memory = new MemoryDesk(options, self, new NodeMemory(fabric.memory(), pools, fabric.parts().size(), chance),
                 new CallTargets(fabric.memory()), this::evict, this::letExpire);
         LeaseRules rules = new LeaseRules(memory, permissions, fabric.leaseBytesMax());
         servers = new Servers(options, fabric, memory, rules, loop);
@@ -117,8 +117,27 @@ public final class NodeControl implements ControlLoop.Turns {
         connections.onRequest(request);
     }
 
-    public void learn(List<Listing> members) {
-        loop.tell(() -> memory.roster().merge(members));
+    /// Takes what the catalogue of a durable node says.
+    public void announce(Listing member) {
+        loop.tell(() -> memory.roster().announce(member));
+    }
+
+    /// Takes the roster of another node of the same cluster.
+    public void learn(List<Listing> roster) {
+        loop.tell(() -> memory.roster().learn(roster));
+    }
+
+    /// Completes on the control thread when a volatile node gets its cluster's id.
+    public CompletableFuture<Void> whenEnrolled() {
+        return memory.roster().whenEnrolled();
+    }
+
+    public CompletableFuture<Standing> standing() {
+        return loop.ask(memory.roster()::standing);
+    }
+
+    public CompletableFuture<List<Listing>> roster() {
+        return loop.ask(memory.roster()::listings);
     }
 
     /// Has the control thread look at the clock.

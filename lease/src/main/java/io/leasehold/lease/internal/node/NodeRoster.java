@@ -1,83 +1,200 @@
 package io.leasehold.lease.internal.node;
 
 import com.google.common.hash.Hashing;
+import io.leasehold.lease.internal.names.DurableIdentity;
 import io.leasehold.lease.internal.names.Listing;
 import io.leasehold.lease.internal.names.ReservedNames;
 import io.leasehold.lease.internal.node.grant.NodeSession;
 import io.leasehold.lease.internal.node.grant.Permissions;
 import io.leasehold.lease.internal.protocol.ControlMessage.Done;
+import io.leasehold.lease.internal.protocol.ControlMessage.Enrol;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
+import io.leasehold.lease.internal.protocol.ControlMessage.Relist;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reply;
 import io.leasehold.lease.internal.protocol.ControlMessage.RosterPage;
+import io.leasehold.lease.internal.protocol.ControlMessage.Standing;
 import io.leasehold.lease.internal.protocol.RefusedException;
 import io.leasehold.lease.internal.protocol.RosterCodec;
 import io.leasehold.rdma.EndpointAddress;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
-import java.util.function.BooleanSupplier;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
-/// What a node knows of its cluster's members, from its durable catalogue or from an operator. Only the control thread uses it.
-final class NodeRoster {
-    private final int self;
+/// Which cluster a node belongs to, and what it knows of the members, from its durable catalogue or from an operator. Only the control
+/// thread uses it.
+public final class NodeRoster {
+    private static final System.Logger LOG = System.getLogger(NodeRoster.class.getName());
+
+    private final Self self;
     private final Permissions permissions;
-    private final BooleanSupplier hasBusyLock;
+    private final ClusterMemory memory;
     private final NavigableMap<Integer, Listing> listings = new TreeMap<>();
+    private final CompletableFuture<Void> enrolled = new CompletableFuture<>();
+    /// Differs from the roster's listing of this number once another node has taken that.
+    private Listing own;
+    private long volatileCluster;
+    private int durableBelow;
     private long digest;
+    private boolean isDiscarded;
 
-    NodeRoster(int self, Permissions permissions, BooleanSupplier hasBusyLock) {
+    /// What a node knows of itself when it starts.
+    ///
+    /// @param clusterName empty if it was given none
+    /// @param address that others dial; empty if the node listens at all addresses and advertises none
+    public record Self(int node, long epoch, String clusterName, String address, @Nullable DurableIdentity durable) {
+    }
+
+    NodeRoster(Self self, Permissions permissions, ClusterMemory memory) {
         this.self = self;
         this.permissions = permissions;
-        this.hasBusyLock = hasBusyLock;
+        this.memory = memory;
+        own = Listing.absent(self.node);
+    }
+
+    private long cluster() {
+        return self.durable == null ? volatileCluster : self.durable.cluster();
+    }
+
+    /// Completes when a volatile node gets its cluster's id.
+    CompletableFuture<Void> whenEnrolled() {
+        return enrolled.copy();
+    }
+
+    Standing standing() {
+        return new Standing(cluster(), self.durable == null ? self.clusterName : "", self.epoch, self.durable != null, durableBelow,
+                self.address, digest, own);
+    }
+
+    List<Listing> listings() {
+        return List.copyOf(listings.values());
     }
 
     RosterPage page(int from) {
         return new RosterPage(digest, listings.tailMap(from).values().stream().limit(RosterCodec.LISTINGS_MAX).toList());
     }
 
+    /// Serves a command of 0.3.0, which names no cluster. It does not say whether it discards, so the node gives up only its locks.
     Reply write(NodeSession session, List<Listing> news) throws RefusedException {
-        permissions.checkMayChange(session, ReservedNames.MEMBERS.kind(), ReservedNames.MEMBERS.name());
-        for (Listing listing : news) {
-            if (!listing.hasLeft()) {
-                checkAddress(listing.address());
-            } else if (listing.node() == self && hasBusyLock.getAsBoolean()) {
-                // Clients would take the same lock at the next node.
-                throw new RefusedException(Reason.CONFLICT, "node " + self + " cannot leave while a client holds a lock there");
-            }
-        }
+        check(session, news);
+        requireNoBusyLock(news);
         merge(news);
+        freeLocksIfLeft();
         return new Done();
     }
 
-    private static void checkAddress(String address) throws RefusedException {
+    Reply enrol(NodeSession session, Enrol request) throws RefusedException {
+        check(session, request.listings());
+        join(request.cluster());
+        learn(request.listings());
+        return new Done();
+    }
+
+    Reply relist(NodeSession session, Relist request) throws RefusedException {
+        Listing next = request.next();
+        check(session, List.of(next));
+        if (next.node() != self.node || next.version() <= request.expected()) {
+            throw MemoryDesk.bad("that is no later listing of node " + self.node);
+        }
+        if (own.version() != request.expected() || (own.hasLeft() && !own.isAbsent())) {
+            throw new RefusedException(Reason.CONFLICT, "another command has changed the state of node " + self.node);
+        }
+        requireNoBusyLock(List.of(next));
+        join(request.cluster());
+        merge(List.of(next));
+        freeLocksIfLeft();
+        if (next.hasLeft() && request.discards()) {
+            discard();
+        }
+        return new Done();
+    }
+
+    private void check(NodeSession session, List<Listing> news) throws RefusedException {
+        permissions.checkMayChange(session, ReservedNames.MEMBERS.kind(), ReservedNames.MEMBERS.name());
         try {
-            EndpointAddress _ = EndpointAddress.parse(address);
+            news.stream().filter(listing -> !listing.hasLeft()).map(Listing::address).forEach(EndpointAddress::parse);
         } catch (IllegalArgumentException _) {
-            throw new RefusedException(Reason.BAD_REQUEST, "a member's address is malformed");
+            throw MemoryDesk.bad("a member's address is malformed");
         }
     }
 
-    void merge(List<Listing> news) {
-        news.forEach(listing -> listings.merge(listing.node(), listing, Listing::later));
-        digest = Hashing.farmHashFingerprint64().hashUnencodedChars(listings.toString()).asLong();
+    /// Clients would take the same lock at the next node.
+    private void requireNoBusyLock(List<Listing> news) throws RefusedException {
+        if (news.stream().anyMatch(listing -> listing.node() == self.node && listing.hasLeft()) && memory.hasBusyLock()) {
+            throw new RefusedException(Reason.CONFLICT, "node " + self.node + " cannot leave while a client holds a lock there");
+        }
     }
 
-    boolean hasLeft() {
-        return listings.containsKey(self) && listings.get(self).hasLeft();
+    private void freeLocksIfLeft() {
+        if (own.hasLeft() && !own.isAbsent()) {
+            memory.freeLocks();
+        }
+    }
+
+    /// A volatile node keeps the first id that it gets for as long as it runs.
+    private void join(long cluster) throws RefusedException {
+        if (cluster() != 0 && cluster() != cluster) {
+            throw new RefusedException(Reason.CONFLICT, "node " + self.node + " belongs to another cluster");
+        }
+        if (self.durable == null && cluster != 0) {
+            volatileCluster = cluster;
+            enrolled.complete(null);
+        }
+    }
+
+    /// Merges the roster of this node's own cluster. A command changes a running node's listing at that node first. So if the node hears
+    /// from elsewhere that it has left or has another address, the cluster has gone on without it.
+    void learn(List<Listing> news) {
+        Listing before = own;
+        merge(news);
+        boolean wasMember = !before.hasLeft() && own.version() > before.version();
+        if (wasMember && own.hasLeft()) {
+            discard();
+        } else if (wasMember && self.durable == null && own.replaces(before) && !own.address().equals(self.address)) {
+            own = new Listing(self.node, before.version(), false, "");
+            discard();
+        }
+    }
+
+    private void discard() {
+        isDiscarded = true;
+        memory.freeAll();
+        LOG.log(System.Logger.Level.WARNING, "the cluster has given node {0} up, so the node has dropped all that it held for the cluster"
+                + " and takes nothing new; stop it", String.valueOf(self.node));
+    }
+
+    /// Takes what the catalogue of a durable node says.
+    void announce(Listing member) {
+        merge(List.of(member));
+        if (self.durable != null && member.node() != self.node) {
+            durableBelow = Math.max(durableBelow, Math.max(member.node(), self.node) + 1);
+        }
+    }
+
+    private void merge(List<Listing> news) {
+        news.forEach(listing -> listings.merge(listing.node(), listing, Listing::later));
+        digest = listings.isEmpty() ? 0 : Hashing.farmHashFingerprint64().hashUnencodedChars(listings.toString()).asLong();
+        // A volatile node that has left stays out, whoever gets its number.
+        if (!isDiscarded && (self.durable != null || own.isAbsent() || !own.hasLeft())) {
+            own = listings.getOrDefault(self.node, own);
+        }
     }
 
     /// A node that is being emptied is full for the cluster, so that also a client which has not heard of that goes to the next.
     void checkMayCreate(String name) throws RefusedException {
-        Listing own = listings.get(self);
-        if (own == null || own.isActive() || name.startsWith(ReservedNames.CATALOGUE_PREFIX)) {
+        if (isDiscarded && ReservedNames.isOfCluster(name)) {
+            throw new RefusedException(Reason.UNAVAILABLE, "the cluster has given node " + self.node + " up");
+        }
+        if (own.isAbsent() || own.isActive() || name.startsWith(ReservedNames.CATALOGUE_PREFIX)) {
             return;
         }
         if (name.startsWith(ReservedNames.LOCK_PREFIX) && ReservedNames.isLikePart(name)) {
             if (own.hasLeft()) {
-                throw new RefusedException(Reason.UNAVAILABLE, "node " + self + " has left its cluster");
+                throw new RefusedException(Reason.UNAVAILABLE, "node " + self.node + " has left its cluster");
             }
         } else if (ReservedNames.isLikePart(name) || (ReservedNames.ownerOf(name).isPresent() && ReservedNames.idOf(name) != 0)) {
-            throw new RefusedException(Reason.OUT_OF_MEMORY, "node " + self + " is being drained, and takes nothing new");
+            throw new RefusedException(Reason.OUT_OF_MEMORY, "node " + self.node + " is being drained, and takes nothing new");
         }
     }
 }

@@ -25,6 +25,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeap;
 import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeapById;
 import io.leasehold.lease.internal.protocol.ControlMessage.Done;
 import io.leasehold.lease.internal.protocol.ControlMessage.EndSweep;
+import io.leasehold.lease.internal.protocol.ControlMessage.Enrol;
 import io.leasehold.lease.internal.protocol.ControlMessage.Exchange;
 import io.leasehold.lease.internal.protocol.ControlMessage.Forward;
 import io.leasehold.lease.internal.protocol.ControlMessage.Free;
@@ -40,10 +41,12 @@ import io.leasehold.lease.internal.protocol.ControlMessage.OpenHeap;
 import io.leasehold.lease.internal.protocol.ControlMessage.OpenNamed;
 import io.leasehold.lease.internal.protocol.ControlMessage.PollNotices;
 import io.leasehold.lease.internal.protocol.ControlMessage.ReadRoster;
+import io.leasehold.lease.internal.protocol.ControlMessage.ReadStanding;
 import io.leasehold.lease.internal.protocol.ControlMessage.ReadWallClock;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
 import io.leasehold.lease.internal.protocol.ControlMessage.RecallWriters;
 import io.leasehold.lease.internal.protocol.ControlMessage.Relinquish;
+import io.leasehold.lease.internal.protocol.ControlMessage.Relist;
 import io.leasehold.lease.internal.protocol.ControlMessage.RemoveWriter;
 import io.leasehold.lease.internal.protocol.ControlMessage.RenameNamed;
 import io.leasehold.lease.internal.protocol.ControlMessage.ReplaceNamed;
@@ -111,7 +114,11 @@ final class RequestDesk {
         }
         NodeSession session = connection.session();
         if (session == null) {
-            connection.fail();
+            switch (request) {
+                case ReadStanding() -> connection.send(requestId, memory.roster().standing());
+                case ReadRoster(int from) -> connection.send(requestId, memory.roster().page(from));
+                default -> connection.fail();
+            }
             return;
         }
         if (session.ended) {
@@ -129,7 +136,8 @@ final class RequestDesk {
                 connection.send(requestId, memory.upkeep().notices(session, new BeatReply(clientNanos, arrivedNanos, clock.getAsLong())));
                 connection.flush();
             }
-            case MoreKeys _, ReadRoster _, ListClients _, ReadWallClock _ -> connection.send(requestId, answer(session, request));
+            case MoreKeys _, ReadRoster _, ReadStanding _, ListClients _, ReadWallClock _ ->
+                connection.send(requestId, answer(session, request));
             default -> {
                 if (connection.isNew(session, requestId)) {
                     serveNew(session, requestId, request);
@@ -256,7 +264,10 @@ final class RequestDesk {
                 case ListClients(long after) -> new ClientPage(sessions.clients().page(session, after));
                 case ReadWallClock _ -> new WallClock(wallClock.millis());
                 case ReadRoster(int from) -> memory.roster().page(from);
-                case WriteRoster write -> memory.writeRoster(session, write.listings());
+                case WriteRoster write -> memory.roster().write(session, write.listings());
+                case ReadStanding() -> memory.roster().standing();
+                case Enrol enrol -> memory.roster().enrol(session, enrol);
+                case Relist relist -> memory.roster().relist(session, relist);
                 case Seal seal -> seals.seal(session, seal);
                 case Unseal unseal -> seals.unseal(session, unseal);
                 case Forward forward -> seals.forward(session, forward);

@@ -28,6 +28,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeap;
 import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeapById;
 import io.leasehold.lease.internal.protocol.ControlMessage.Done;
 import io.leasehold.lease.internal.protocol.ControlMessage.EndSweep;
+import io.leasehold.lease.internal.protocol.ControlMessage.Enrol;
 import io.leasehold.lease.internal.protocol.ControlMessage.Exchange;
 import io.leasehold.lease.internal.protocol.ControlMessage.Failed;
 import io.leasehold.lease.internal.protocol.ControlMessage.Forward;
@@ -55,10 +56,12 @@ import io.leasehold.lease.internal.protocol.ControlMessage.OtherGrant;
 import io.leasehold.lease.internal.protocol.ControlMessage.PollNotices;
 import io.leasehold.lease.internal.protocol.ControlMessage.Range;
 import io.leasehold.lease.internal.protocol.ControlMessage.ReadRoster;
+import io.leasehold.lease.internal.protocol.ControlMessage.ReadStanding;
 import io.leasehold.lease.internal.protocol.ControlMessage.ReadWallClock;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
 import io.leasehold.lease.internal.protocol.ControlMessage.RecallWriters;
 import io.leasehold.lease.internal.protocol.ControlMessage.Relinquish;
+import io.leasehold.lease.internal.protocol.ControlMessage.Relist;
 import io.leasehold.lease.internal.protocol.ControlMessage.RemoveWriter;
 import io.leasehold.lease.internal.protocol.ControlMessage.RenameNamed;
 import io.leasehold.lease.internal.protocol.ControlMessage.ReplaceNamed;
@@ -68,6 +71,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Retire;
 import io.leasehold.lease.internal.protocol.ControlMessage.RetireAs;
 import io.leasehold.lease.internal.protocol.ControlMessage.RosterPage;
 import io.leasehold.lease.internal.protocol.ControlMessage.Seal;
+import io.leasehold.lease.internal.protocol.ControlMessage.Standing;
 import io.leasehold.lease.internal.protocol.ControlMessage.SweepBegun;
 import io.leasehold.lease.internal.protocol.ControlMessage.SweepEnd;
 import io.leasehold.lease.internal.protocol.ControlMessage.Unprotect;
@@ -119,7 +123,7 @@ import java.util.UUID;
 /// | 18 | Report | 146 | RosterPage |
 /// | 19 | AcquireAll | 147 | ClientPage |
 /// | 20 | AcquireIn | 148 | WallClock |
-/// | 21 | Identify | | |
+/// | 21 | Identify | 149 | Standing |
 /// | 22 | ReplaceNamed | | |
 /// | 23 | DestroyHeapById | | |
 /// | 24 | PollNotices | | |
@@ -144,6 +148,9 @@ import java.util.UUID;
 /// | 43 | Forward | | |
 /// | 44 | ListClients | | |
 /// | 45 | ReadWallClock | | |
+/// | 46 | ReadStanding | | |
+/// | 47 | Enrol | | |
+/// | 48 | Relist | | |
 ///
 /// A node drops the connection at an unknown opcode, so a client sends requests from 20 on only if the node offers their [Feature].
 public final class ControlCodec {
@@ -236,6 +243,7 @@ public final class ControlCodec {
 
     private static int opcode(ControlMessage message) {
         return switch (message) {
+            case ControlMessage.Reply reply -> opcode(reply);
             case Hello _ -> Opcode.HELLO;
             case Activate _ -> Opcode.ACTIVATE;
             case MoreKeys _ -> Opcode.MORE_KEYS;
@@ -278,10 +286,19 @@ public final class ControlCodec {
             case Exchange _ -> Opcode.EXCHANGE;
             case ReadRoster _ -> Opcode.READ_ROSTER;
             case WriteRoster _ -> Opcode.WRITE_ROSTER;
+            case ReadStanding _ -> Opcode.READ_STANDING;
+            case Enrol _ -> Opcode.ENROL;
+            case Relist _ -> Opcode.RELIST;
             case Seal _ -> Opcode.SEAL;
             case Unseal _ -> Opcode.UNSEAL;
             case Forward _ -> Opcode.FORWARD;
+        };
+    }
+
+    private static int opcode(ControlMessage.Reply reply) {
+        return switch (reply) {
             case RosterPage _ -> Opcode.ROSTER_PAGE;
+            case Standing _ -> Opcode.STANDING;
             case Welcome _ -> Opcode.WELCOME;
             case Keys _ -> Opcode.KEYS;
             case Granted _ -> Opcode.GRANTED;
@@ -353,6 +370,10 @@ public final class ControlCodec {
             case EndSweep(long heap, long sweep, SweepEnd end) -> writer.u64(heap).u64(sweep).u8(WireCode.of(end));
             case ReadRoster(int from) -> writer.u32(from);
             case WriteRoster(List<Listing> listings) -> RosterCodec.write(listings, writer);
+            case ReadStanding() -> { }
+            case Enrol(long cluster, List<Listing> listings) -> RosterCodec.write(listings, writer.u64(cluster));
+            case Relist(long cluster, long expected, Listing next, boolean discards) ->
+                RosterCodec.write(next, writer.u64(cluster).u64(expected)).bool(discards);
             case Seal(long heap, long seal, boolean isNew) -> writer.u64(heap).u64(seal).bool(isNew);
             case Unseal(long heap, long seal) -> writer.u64(heap).u64(seal);
             case Forward(long heap, long seal, long table, long offset, long expected, long word) ->
@@ -440,6 +461,7 @@ public final class ControlCodec {
             case SweepBegun(long sweep, boolean hasGarbage, List<Range> sparse) ->
                     writeRanges(sparse, RANGES_MAX, writer.u64(sweep).bool(hasGarbage));
             case RosterPage(long digest, List<Listing> listings) -> RosterCodec.write(listings, writer.u64(digest));
+            case Standing standing -> RosterCodec.write(standing, writer);
             case ClientPage page -> ClientsCodec.write(page.clients(), writer);
             case WallClock(long millis) -> writer.u64(millis);
             case Count(int count) -> writer.u32(count);
@@ -508,6 +530,9 @@ public final class ControlCodec {
             case Opcode.RETIRE_AS -> new RetireAs(in.u64(), (Retire) readRequest(Opcode.RETIRE, in));
             case Opcode.READ_ROSTER -> new ReadRoster(in.u32());
             case Opcode.WRITE_ROSTER -> new WriteRoster(RosterCodec.read(in));
+            case Opcode.READ_STANDING -> new ReadStanding();
+            case Opcode.ENROL -> new Enrol(in.u64(), RosterCodec.read(in));
+            case Opcode.RELIST -> new Relist(in.u64(), in.u64(), RosterCodec.readListing(in), in.bool());
             case Opcode.SEAL -> new Seal(in.u64(), in.u64(), in.bool());
             case Opcode.UNSEAL -> new Unseal(in.u64(), in.u64());
             case Opcode.FORWARD -> new Forward(in.u64(), in.u64(), in.u64(), in.u64(), in.u64(), in.u64());
@@ -576,6 +601,7 @@ public final class ControlCodec {
             case Opcode.SWEEP_BEGUN -> new SweepBegun(in.u64(), in.bool(), readRanges(RANGES_MAX, in));
             case Opcode.NAMES -> new Names(in.list(NAMES_MAX, "names", ControlCodec::readName), in.u64());
             case Opcode.ROSTER_PAGE -> new RosterPage(in.u64(), RosterCodec.read(in));
+            case Opcode.STANDING -> RosterCodec.readStanding(in);
             case Opcode.CLIENT_PAGE -> new ClientPage(ClientsCodec.read(in));
             case Opcode.WALL_CLOCK -> new WallClock(in.u64());
             case Opcode.COUNT -> new Count(in.u32());
@@ -630,6 +656,9 @@ public final class ControlCodec {
         static final int FORWARD = 43;
         static final int LIST_CLIENTS = 44;
         static final int READ_WALL_CLOCK = 45;
+        static final int READ_STANDING = 46;
+        static final int ENROL = 47;
+        static final int RELIST = 48;
 
         static final int FIRST_REPLY = 128;
         static final int WELCOME = 129;
@@ -652,6 +681,7 @@ public final class ControlCodec {
         static final int ROSTER_PAGE = 146;
         static final int CLIENT_PAGE = 147;
         static final int WALL_CLOCK = 148;
+        static final int STANDING = 149;
 
         private Opcode() {
         }

@@ -314,6 +314,44 @@ public sealed interface ControlMessage {
     record WriteRoster(List<Listing> listings) implements Request {
     }
 
+    /// Asks a node which cluster it belongs to. This and the next two requests need [Feature#STANDING]. Such a node serves this one and
+    /// [ReadRoster] before a [Hello] too.
+    record ReadStanding() implements Request {
+    }
+
+    /// Response to [ReadStanding].
+    ///
+    /// @param cluster its id; 0 if the node has none yet
+    /// @param clusterName of a volatile node; empty if it was given none
+    /// @param durableBelow all lower numbers belong to durable members
+    /// @param address that others dial; empty if the node does not know it
+    /// @param digest of the roster; 0 if that is empty
+    /// @param own the last listing of this run of the node
+    record Standing(long cluster, String clusterName, long epoch, boolean isDurable, int durableBelow, String address, long digest,
+            Listing own) implements Reply {
+        public int node() {
+            return own.node();
+        }
+
+        public boolean hasLeft() {
+            return own.hasLeft() && !own.isAbsent();
+        }
+
+        public boolean mayBeNamed(String name) {
+            return clusterName.isEmpty() || name.isEmpty() || clusterName.equals(name);
+        }
+    }
+
+    /// As [WriteRoster], unless the node has another id than `cluster`. A volatile node without an id takes this one.
+    record Enrol(long cluster, List<Listing> listings) implements Request {
+    }
+
+    /// As [Enrol], for the node's own listing, and only if that has the version `expected` and the node has not left.
+    ///
+    /// @param discards whether a node that leaves drops all that it holds for its cluster
+    record Relist(long cluster, long expected, Listing next, boolean discards) implements Request {
+    }
+
     /// Makes a heap read-only for all sessions, for a short time.
     ///
     /// @param seal a random number that names this seal

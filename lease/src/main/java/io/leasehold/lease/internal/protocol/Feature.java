@@ -36,7 +36,9 @@ public enum Feature {
     /// The node lists its clients.
     CLIENTS(12),
     /// The node tells the time of its wall clock.
-    WALL_CLOCK(13);
+    WALL_CLOCK(13),
+    /// The node states its cluster, also to a client without a session, and decides about changes of its own listing.
+    STANDING(14);
 
     private final int bit;
 

@@ -231,7 +231,8 @@ final class NodeFloodTest {
     @Test
     void aRequestWaitsForWhatWasFreeWhenItCameAndForNothingElse() {
         NodeMemory memory = new NodeMemory(Arena.ofAuto().allocate(4 * MIB, 4096), List.of(), 1, new Random(1));
-        MemoryDesk desk = new MemoryDesk(OPTIONS, memory, new CallTargets(MemorySegment.NULL), _ -> { }, _ -> { });
+        MemoryDesk desk = new MemoryDesk(OPTIONS, new NodeRoster.Self(0, 1, "", "", null), memory,
+                new CallTargets(MemorySegment.NULL), _ -> { }, _ -> { });
         Use use = new Use.Named(1, "n");
         Account account = new Account("", Quota.UNLIMITED);
         List<Allocation> freed = new ArrayList<>();

@@ -301,4 +301,19 @@ final class RecordedControlProtocolTest {
                 "044c2b004000000008070605040302010100000000000000020000000000000003000000000000000400000000000000"
                         + "05000000000000000600000000000000");
     }
+
+    /// These are newer than 0.3.0.
+    @Test
+    void theMessagesOfAClustersIdentityKeepTheirBytes() throws MalformedMessageException {
+        Listing listing = new Listing(1, 2, true, "a:1");
+        String listed = "01000200000000000000010300613a31";
+        assertRecorded(new ControlMessage.ReadStanding(), "044c2e00100000000807060504030201");
+        assertRecorded(new ControlMessage.Enrol(3, List.of(listing)), "044c2f002a0000000807060504030201" + "03000000000000000100" + listed);
+        assertRecorded(new ControlMessage.Relist(3, -1, listing, true),
+                "044c3000310000000807060504030201" + "0300000000000000ffffffffffffffff" + listed + "01");
+        assertRecorded(new ControlMessage.Standing(3, "c", 4, true, 5, "b:2", 6, listing), "044c9500450000000807060504030201"
+                + "0300000000000000" + "010063" + "0400000000000000" + "0105000000" + "0300623a32" + "0600000000000000" + listed);
+        assertThat(Feature.decode(new byte[] {0, 0x40})).containsExactly(Feature.STANDING);
+        assertThat(Listing.discarded(1, 2).version()).isEqualTo(0x2_ffff_ffffL);
+    }
 }

@@ -28,6 +28,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -37,21 +38,47 @@ public final class Balancer {
     private final Consumer<String> progress;
     private final List<PartitionMover> maps;
     /// The nodes that respond, with the names at each.
-    private final Map<Integer, List<NameEntry>> names = new TreeMap<>();
+    private final Map<Integer, List<NameEntry>> names;
 
     /// Surveys the cluster, and gives all names and tables to the registrars that lack them.
     public Balancer(Opener opener, Consumer<String> progress) {
         this.opener = opener;
         this.progress = progress;
-        for (int node : opener.session().nodes()) {
+        names = namesAtNodes(opener.session());
+        maps = opener.connected("listing the maps", TimeLimit.DEFAULT, Retry.REPEATABLE,
+                now -> now.names().stream().flatMap(entry -> survey(now, entry).stream()).toList());
+    }
+
+    private static Map<Integer, List<NameEntry>> namesAtNodes(Session session) {
+        Map<Integer, List<NameEntry>> names = new TreeMap<>();
+        for (int node : session.nodes()) {
             try {
-                names.put(node, opener.session().successor(Duration.ZERO).on(node).names());
+                names.put(node, session.successor(Duration.ZERO).on(node).names());
             } catch (NodeUnavailableException _) {
                 // The caller decides what that means.
             }
         }
-        maps = opener.connected("listing the maps", TimeLimit.DEFAULT, Retry.REPEATABLE,
-                now -> now.names().stream().flatMap(entry -> survey(now, entry).stream()).toList());
+        return names;
+    }
+
+    /// Whether all nodes of a session respond, and nothing that they hold tells of another node. It needs no registrar.
+    public static boolean isSelfContained(Session session) {
+        Map<Integer, List<NameEntry>> names = namesAtNodes(session);
+        Set<String> catalogued = new HashSet<>();
+        Set<String> held = new HashSet<>();
+        for (Map.Entry<Integer, List<NameEntry>> at : names.entrySet()) {
+            for (NameEntry entry : at.getValue().stream().filter(one -> ReservedNames.isOfCluster(one.name())).toList()) {
+                (ReservedNames.isInternal(entry.name()) ? catalogued : held)
+                        .add(ReservedNames.programsName(new AccessPolicy.Target(entry.kind(), entry.name())));
+                if (ReservedNames.ownerOf(entry.name()).isPresent() && ReservedNames.idOf(entry.name()) == 0) {
+                    TableImage copy = TableImage.read(session.successor(Duration.ZERO).on(at.getKey()).openHeap(entry.name()));
+                    if (!copy.isPartitioned() || !names.keySet().containsAll(copy.nodes())) {
+                        return false;
+                    }
+                }
+            }
+        }
+        return names.keySet().containsAll(session.nodes()) && catalogued.equals(held);
     }
 
     private Optional<PartitionMover> survey(Session now, NameEntry entry) {
@@ -93,6 +120,19 @@ public final class Balancer {
                 .map(NameEntry::name).filter(name -> !ReservedNames.isInternal(name))
                 .filter(name -> !movable.contains(ReservedNames.ownerOf(name).orElse(name))).map(ReservedNames::withoutSuffixes)
                 .distinct().sorted().toList();
+    }
+
+    /// The maps of which a node has partitions, or copies that a move may yet put in their place.
+    ///
+    /// @param sparesLost whether to leave out the copies of partitions whose own heap is unreachable or lost, which no move can finish
+    public List<String> unmoved(int node, boolean sparesLost) {
+        return maps.stream().map(PartitionMover::table).filter(table -> table.cells().stream().anyMatch(cell ->
+                has(node, heap -> cell.isVersion(table.local(), heap))
+                        && (!sparesLost || has(cell.node(), cell.heap(table.local())::equals)))).map(Table::name).sorted().toList();
+    }
+
+    private boolean has(int node, Predicate<String> name) {
+        return names.getOrDefault(node, List.of()).stream().map(NameEntry::name).anyMatch(name);
     }
 
     /// Evens out the partitions of each map among the nodes that respond.
@@ -150,6 +190,8 @@ public final class Balancer {
                     isThere = move(map, map.table().cell(cell.index()), roomy);
                 }
             }
+            // The node may be the only one that knows where another client has moved a partition.
+            opener.session().roster().registrars().stream().filter(this::responds).forEach(map.table()::writeTo);
         });
     }
 

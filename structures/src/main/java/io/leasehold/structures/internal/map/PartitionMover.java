@@ -56,6 +56,8 @@ public record PartitionMover(Table table, Pacing pacing) {
     /// @throws NodeRestartedException if it is lost
     /// @throws NoSuchNameException if the map is gone
     public RemoteHeap locate(int index, boolean recreates) {
+        // A discarded node may still have the heap that the cell names.
+        table.session().roster().compare();
         while (true) {
             Cell cell = table.cell(index);
             NodeUnavailableException outage = null;

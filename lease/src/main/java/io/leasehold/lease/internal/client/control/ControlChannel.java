@@ -4,7 +4,6 @@ import com.google.common.collect.Lists;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.internal.protocol.ControlCodec;
-import io.leasehold.lease.internal.protocol.ControlMessage;
 import io.leasehold.lease.internal.protocol.ControlMessage.Failed;
 import io.leasehold.lease.internal.protocol.ControlMessage.Hello;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
@@ -110,6 +109,18 @@ public final class ControlChannel {
             return welcome;
         }
         throw unexpected(call, refuse(call, reply));
+    }
+
+    /// Connects a queue pair for the requests that a node serves without a session. The channel is new.
+    void openWithoutSession(long deadlineNanos) {
+        ControlLine fresh = source.connect(deadlineNanos);
+        lock.lock();
+        try {
+            line = fresh;
+            ready = true;
+        } finally {
+            unlock();
+        }
     }
 
     private boolean introduce(ControlLine fresh, ControlCall call) {
@@ -251,7 +262,7 @@ public final class ControlChannel {
 
     private void begin(List<ControlCall> calls) {
         // The roster is polled in the background, and is no part of any operation.
-        exchanges.add(calls.size() == 1 && calls.getFirst().request() instanceof ControlMessage.ReadRoster ? 0 : 1);
+        exchanges.add(calls.size() == 1 && Informant.asks(calls.getFirst().request()) ? 0 : 1);
         for (ControlCall call : calls) {
             state.holdings().sending(call.request());
         }

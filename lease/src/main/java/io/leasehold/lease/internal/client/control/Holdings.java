@@ -17,6 +17,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeap;
 import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeapById;
 import io.leasehold.lease.internal.protocol.ControlMessage.Done;
 import io.leasehold.lease.internal.protocol.ControlMessage.EndSweep;
+import io.leasehold.lease.internal.protocol.ControlMessage.Enrol;
 import io.leasehold.lease.internal.protocol.ControlMessage.Exchange;
 import io.leasehold.lease.internal.protocol.ControlMessage.Forward;
 import io.leasehold.lease.internal.protocol.ControlMessage.Free;
@@ -30,10 +31,10 @@ import io.leasehold.lease.internal.protocol.ControlMessage.MoreKeys;
 import io.leasehold.lease.internal.protocol.ControlMessage.OpenHeap;
 import io.leasehold.lease.internal.protocol.ControlMessage.OpenNamed;
 import io.leasehold.lease.internal.protocol.ControlMessage.PollNotices;
-import io.leasehold.lease.internal.protocol.ControlMessage.ReadRoster;
 import io.leasehold.lease.internal.protocol.ControlMessage.ReadWallClock;
 import io.leasehold.lease.internal.protocol.ControlMessage.RecallWriters;
 import io.leasehold.lease.internal.protocol.ControlMessage.Relinquish;
+import io.leasehold.lease.internal.protocol.ControlMessage.Relist;
 import io.leasehold.lease.internal.protocol.ControlMessage.RemoveWriter;
 import io.leasehold.lease.internal.protocol.ControlMessage.RenameNamed;
 import io.leasehold.lease.internal.protocol.ControlMessage.ReplaceNamed;
@@ -100,7 +101,7 @@ public final class Holdings {
 
     /// Notes a request before the channel checks that the session is open.
     void sending(Request request) {
-        if (isKept || request instanceof Beat || request instanceof PollNotices || request instanceof ReadRoster) {
+        if (isKept || request instanceof Beat || request instanceof PollNotices || Informant.asks(request)) {
             return;
         }
         synchronized (this) {
@@ -118,7 +119,7 @@ public final class Holdings {
             case OpenNamed _, Identify _, FreeNamed _, RenameNamed _, ReplaceNamed _, ListNames _, Report _ -> true;
             case OpenHeap _, DestroyHeap _, DestroyHeapById _, AddWriter _, RemoveWriter _, AllocateAs _, RetireAs _ -> true;
             case CountUnregistered _, BeginSweep _, RecallWriters _, MarkLive _, EndSweep _ -> true;
-            case WriteRoster _, Seal _, Unseal _, Forward _, ListClients _, ReadWallClock _ -> true;
+            case WriteRoster _, Enrol _, Relist _, Seal _, Unseal _, Forward _, ListClients _, ReadWallClock _ -> true;
             default -> false;
         };
     }

@@ -6,6 +6,7 @@ import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.Placement;
 import io.leasehold.lease.SessionOptions;
+import io.leasehold.lease.internal.client.control.Enquirer;
 import io.leasehold.lease.internal.client.control.Holdings;
 import io.leasehold.lease.internal.client.control.SessionTimer;
 import io.leasehold.lease.internal.names.Listing;
@@ -17,9 +18,11 @@ import io.leasehold.rdma.internal.shared.Threads;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -47,6 +50,7 @@ public final class ClusterNodes implements SessionNodes, Companions.Group {
     private static final System.Logger LOG = System.getLogger(ClusterNodes.class.getName());
 
     private final KnownMembers.Seeds seeds;
+    private final Allegiance allegiance;
     private final KnownMembers members;
     private final RdmaDevice device;
     private final boolean ownsDevice;
@@ -74,8 +78,18 @@ public final class ClusterNodes implements SessionNodes, Companions.Group {
 
     /// @param ownsDevice whether the device is closed with the session
     public ClusterNodes(KnownMembers.Seeds seeds, RdmaDevice device, boolean ownsDevice, SessionOptions options, Supplier<UUID> ids) {
+        this(seeds, allegianceOf(seeds, device, options, ids), device, ownsDevice, options, ids);
+    }
+
+    private static Allegiance allegianceOf(KnownMembers.Seeds seeds, RdmaDevice device, SessionOptions options, Supplier<UUID> ids) {
+        return new Allegiance(new KnownMembers(seeds, options.device().provider()), new Enquirer(device, options, ids, SystemClock.NANOS));
+    }
+
+    private ClusterNodes(KnownMembers.Seeds seeds, Allegiance allegiance, RdmaDevice device, boolean ownsDevice, SessionOptions options,
+            Supplier<UUID> ids) {
         this.seeds = seeds;
-        members = new KnownMembers(seeds, options.device().provider());
+        this.allegiance = allegiance;
+        members = allegiance.members();
         this.device = device;
         this.ownsDevice = ownsDevice;
         this.options = options;
@@ -84,15 +98,18 @@ public final class ClusterNodes implements SessionNodes, Companions.Group {
         for (int i = 0; i < LOCKS; i++) {
             connecting[i] = new ReentrantLock();
         }
+        members.onDiscard(node -> Optional.ofNullable(lives.get(node)).ifPresent(life -> life.endIfAt(node)));
     }
 
-    /// Connects to one node, whichever answers first, and starts the timers.
+    /// Binds to the cluster of most nodes, connects to one of them, and starts the timers.
     public void connectAny() {
+        List<EndpointAddress> responders = allegiance.elect();
+        Comparator<Integer> silentLast = Comparator.comparing(node -> Collections.disjoint(members.likelyRoutes(node), responders));
         NodeUnavailableException failure = null;
         Set<Integer> tried = new HashSet<>();
         // An attempt may reveal that the nodes have other numbers.
         while (!tried.containsAll(numbers())) {
-            for (int number : order(Placement.anywhere())) {
+            for (int number : order(Placement.anywhere()).stream().sorted(silentLast).toList()) {
                 try {
                     if (tried.add(number)) {
                         start(at(number));
@@ -116,7 +133,9 @@ public final class ClusterNodes implements SessionNodes, Companions.Group {
             Supplier<UUID> ids) {
         SessionCore core = own.first();
         List<ClusterMember> seed = List.of(new ClusterMember(0, core.state().node(), 0, 0, false));
-        ClusterNodes all = new ClusterNodes(new KnownMembers.Seeds(() -> seed, true, idleTimeout), device, false, options, ids);
+        KnownMembers.Seeds seeds = new KnownMembers.Seeds(() -> seed, true, idleTimeout);
+        Allegiance allegiance = own.allegiance().orElseGet(() -> allegianceOf(seeds, device, options, ids));
+        ClusterNodes all = new ClusterNodes(seeds, allegiance, device, false, options, ids);
         all.borrowed = own;
         all.lives.set(core.node(), own);
         all.members.met(core.state().node(), core.node());
@@ -131,25 +150,29 @@ public final class ClusterNodes implements SessionNodes, Companions.Group {
         if (idleNanos > 0) {
             timers.add(SessionTimer.every(idleNanos / Holdings.QUIET_CHECKS, () -> owned().forEach(SessionLife::releaseIfIdle)));
         }
-        if (seeds.isList()) {
-            timers.add(SessionTimer.every(POLL_NANOS, () -> Threads.virtual("leasehold-roster").start(this::pollRoster)));
-        }
+        timers.add(SessionTimer.every(POLL_NANOS, () -> Threads.virtual("leasehold-roster").start(this::pollRoster)));
     }
 
-    /// A list has no registry that tells of new nodes, so the session asks those that it is connected to, in turn.
+    /// Only the roster tells of nodes that have left, and for a list of new ones. The session asks those that it is connected to, in turn.
     private void pollRoster() {
         try {
             List<SessionCore> open = connected().map(SessionLife::current)
                     .filter(core -> core.state().isOpen() && !members.hasLeft(core.node())).toList();
             int count = polls.incrementAndGet();
             if (!open.isEmpty()) {
-                members.learnFrom(open.get(Math.floorMod(count, open.size())));
-            } else if (count % IDLE_POLLS == 0) {
+                sessionRoster().learnFrom(open.get(Math.floorMod(count, open.size())));
+            } else if (seeds.isList() && count % IDLE_POLLS == 0) {
                 boolean _ = order(Placement.anywhere()).stream().anyMatch(sessionRoster()::tryLearn);
             }
         } catch (LeaseException | IllegalStateException e) {
             LOG.log(System.Logger.Level.DEBUG, "the next poll of the roster asks another node", e);
         }
+    }
+
+    /// Whether a session with the node is open, and not idle.
+    private boolean isConnected(int node) {
+        SessionLife life = lives.get(node);
+        return life != null && life.current().state().isOpen();
     }
 
     @Override
@@ -188,6 +211,10 @@ public final class ClusterNodes implements SessionNodes, Companions.Group {
             }
             SessionLife life = connect(node, members.routes(node), arrivedNanos);
             lives.set(node, life);
+            // The news may have come while it was connected.
+            if (members.isDiscarded(node)) {
+                life.endIfAt(node);
+            }
             return life;
         } finally {
             lock.unlock();
@@ -230,11 +257,11 @@ public final class ClusterNodes implements SessionNodes, Companions.Group {
     }
 
     private SessionLife connectBy(int node, EndpointAddress route) {
-        SessionLife life = new SessionLife(device, false, members.following(node, route), options, ids, SessionLife.Kind.IDLING);
+        SessionLife life = new SessionLife(device, false, allegiance.guarding(members.following(node, route)), options, ids,
+                SessionLife.Kind.IDLING);
         try {
             int found = life.first().node();
             members.met(route, found);
-            members.learnFrom(life.first());
             if (found != node) {
                 throw NodeUnavailableException.of("the node at " + route + " says that it is node " + found + ", not " + node
                         + "; start it with that number, or correct the list of nodes", null);
@@ -326,7 +353,8 @@ public final class ClusterNodes implements SessionNodes, Companions.Group {
     }
 
     private SessionRoster sessionRoster() {
-        return new SessionRoster(this, members, at -> new SessionLife(device, false, () -> at, options, ids, SessionLife.Kind.SINGLE));
+        return new SessionRoster(this, this::isConnected, allegiance,
+                at -> new SessionLife(device, false, () -> at, options, ids, SessionLife.Kind.SINGLE));
     }
 
     @Override

@@ -5,10 +5,6 @@ import com.google.common.collect.Maps;
 import io.leasehold.lease.ClusterMember;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.internal.names.Listing;
-import io.leasehold.lease.internal.protocol.ControlMessage.ReadRoster;
-import io.leasehold.lease.internal.protocol.ControlMessage.RosterPage;
-import io.leasehold.lease.internal.protocol.Feature;
-import io.leasehold.lease.internal.protocol.RosterCodec;
 import io.leasehold.rdma.EndpointAddress;
 import java.time.Duration;
 import java.util.Collections;
@@ -23,7 +19,9 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.IntConsumer;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -42,9 +40,9 @@ public final class KnownMembers {
     private final Map<EndpointAddress, Integer> said = new ConcurrentHashMap<>();
     /// The nodes whose address in the roster has changed, so that the program's is out of date.
     private final Set<Integer> moved = ConcurrentHashMap.newKeySet();
+    private final List<IntConsumer> discardListeners = new CopyOnWriteArrayList<>();
     private volatile boolean isOutOfOrder;
     volatile boolean isDurable;
-    private volatile long digest;
 
     /// What the session needs of a `Cluster`.
     ///
@@ -57,33 +55,30 @@ public final class KnownMembers {
         this.provider = provider;
     }
 
-    /// Merges the roster of a node into this one. That does not keep the session from going idle.
-    void learnFrom(SessionCore core) {
-        if (!core.offers(Feature.MOVES)) {
-            return;
-        }
-        isDurable = core.offers(Feature.REPLICATION);
-        RosterPage first = page(core, 0);
-        if (first.digest() != digest) {
-            List<Listing> page = first.listings();
-            page.forEach(this::merge);
-            for (int read = 0; page.size() == RosterCodec.LISTINGS_MAX && read < Listing.NODES_MAX; read += page.size()) {
-                page = page(core, page.getLast().node() + 1).listings();
-                page.forEach(this::merge);
-            }
-            digest = first.digest();
-        }
-    }
-
-    static RosterPage page(SessionCore core, int from) {
-        return core.callHere("read the roster", new ReadRoster(from), RosterPage.class);
+    /// Has `listener` run with the number of each node that turns out to be discarded. It must not block.
+    void onDiscard(IntConsumer listener) {
+        discardListeners.add(listener);
     }
 
     void merge(Listing listing) {
         Listing before = listings.get(listing.node());
-        if (!listings.merge(listing.node(), listing, Listing::later).address().equals((before == null ? listing : before).address())) {
-            moved.add(listing.node());
+        Listing after = listings.merge(listing.node(), listing, Listing::later);
+        if (before != null && !after.address().equals(before.address())) {
+            noteMove(listing.node());
         }
+        if (after.isDiscarded() && !after.equals(before)) {
+            discardListeners.forEach(listener -> listener.accept(listing.node()));
+        }
+    }
+
+    void noteMove(int node) {
+        moved.add(node);
+    }
+
+    /// Drops the roster of a cluster that has ended.
+    void forget() {
+        listings.clear();
+        moved.clear();
     }
 
     /// Notes which node has responded at an address.
@@ -100,6 +95,30 @@ public final class KnownMembers {
         return Lists.transform(seeds.members.get(), ClusterMember::address);
     }
 
+    /// Up to `count` of the program's addresses, beginning with those that the registry does not suspect.
+    List<EndpointAddress> likelySeeds(int count) {
+        return seeds.members.get().stream().sorted(Comparator.comparing(ClusterMember::isSuspect)).limit(count).map(ClusterMember::address)
+                .toList();
+    }
+
+    /// The roster's addresses of the members.
+    Stream<EndpointAddress> listedAddresses() {
+        return listings.keySet().stream().flatMap(node -> listed(node).stream());
+    }
+
+    EndpointAddress parse(String address) {
+        return EndpointAddress.parse(address, provider);
+    }
+
+    boolean hasRoster() {
+        return !listings.isEmpty();
+    }
+
+    /// Whether the roster has other nodes than `node`, or has had them.
+    boolean hasPeersOf(int node) {
+        return listings.keySet().stream().anyMatch(other -> other != node);
+    }
+
     List<Listing> listings() {
         return List.copyOf(listings.values());
     }
@@ -114,6 +133,10 @@ public final class KnownMembers {
 
     boolean hasLeft(int node) {
         return listing(node).filter(Listing::hasLeft).isPresent();
+    }
+
+    boolean isDiscarded(int node) {
+        return listing(node).filter(Listing::isDiscarded).isPresent();
     }
 
     boolean isSuspect(int node) {
@@ -149,12 +172,19 @@ public final class KnownMembers {
         return Stream.concat(Stream.of(0), candidates()).distinct().filter(this::isActive).limit(REGISTRARS).toList();
     }
 
+    /// The registrars that this client has heard of, or any three members if it knows none of them.
+    List<Integer> knownRegistrars() {
+        List<Integer> known = numbers();
+        List<Integer> registrars = registrars().stream().filter(known::contains).toList();
+        return registrars.isEmpty() ? known.stream().limit(REGISTRARS).toList() : registrars;
+    }
+
     int lockNode() {
         return candidates().filter(node -> !hasLeft(node)).findFirst().orElse(0);
     }
 
     Optional<EndpointAddress> listed(int node) {
-        return listing(node).filter(one -> !one.hasLeft()).map(one -> EndpointAddress.parse(one.address(), provider));
+        return listing(node).filter(one -> !one.hasLeft()).map(one -> parse(one.address()));
     }
 
     /// Where a node may be, the likeliest first. The program's addresses come before the roster's, which this client may not reach.
@@ -182,6 +212,13 @@ public final class KnownMembers {
             throw unknown(node);
         }
         return List.copyOf(routes);
+    }
+
+    /// Where the program and the roster say that a node is, without a search.
+    List<EndpointAddress> likelyRoutes(int node) {
+        Stream<EndpointAddress> named = said.containsValue(node) ? said.keySet().stream().filter(at -> said.getOrDefault(at, -1) == node)
+                : seed(node).map(ClusterMember::address).stream();
+        return Stream.concat(named, listed(node).stream()).distinct().toList();
     }
 
     NodeUnavailableException unknown(int node) {

@@ -18,6 +18,7 @@ import io.leasehold.lease.internal.client.control.ControlChannel;
 import io.leasehold.lease.internal.client.control.Departures;
 import io.leasehold.lease.internal.client.control.HeapNotices;
 import io.leasehold.lease.internal.client.control.HeartbeatPace;
+import io.leasehold.lease.internal.client.control.Informant;
 import io.leasehold.lease.internal.client.control.SessionState;
 import io.leasehold.lease.internal.client.control.SessionState.End;
 import io.leasehold.lease.internal.client.control.SessionTimer;
@@ -64,7 +65,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The parts of one session at one node, its signs of life and its end. [SessionLife] decides what follows a failure.
-public final class SessionCore {
+public final class SessionCore implements Informant {
     private static final System.Logger LOG = System.getLogger(SessionCore.class.getName());
     private static final int CLOCK_EXCHANGES = 8;
     /// The clocks' bound widens by drift × this between two exchanges: 50 µs at the default drift.
@@ -332,6 +333,7 @@ public final class SessionCore {
     }
 
     /// As [#call], for a request that means something only in this very session.
+    @Override
     public <R extends Reply> R callHere(String operation, Request request, Class<R> expected) {
         state.requireOpen(operation);
         ControlCall call = ControlCall.within(timeoutNanos, operation, request, null);
@@ -439,6 +441,12 @@ public final class SessionCore {
         return connector.isOffered(Feature.UPKEEP);
     }
 
+    @Override
+    public EndpointAddress address() {
+        return state.node();
+    }
+
+    @Override
     public boolean offers(Feature feature) {
         return connector.isOffered(feature);
     }

@@ -2,8 +2,10 @@ package io.leasehold.lease.internal.client.session;
 
 import com.google.common.base.Throwables;
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.leasehold.lease.ClusterMember;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.SessionOptions;
+import io.leasehold.lease.internal.client.control.Enquirer;
 import io.leasehold.lease.internal.client.control.Fence;
 import io.leasehold.lease.internal.client.control.SessionState;
 import io.leasehold.lease.internal.client.control.SessionState.End;
@@ -14,7 +16,9 @@ import io.leasehold.rdma.RdmaException;
 import io.leasehold.rdma.internal.shared.Threads;
 import java.net.ConnectException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -88,6 +92,45 @@ public final class SessionLife {
         companions = new Companions(device, options, ids);
         first = new ResumableSession(this, session -> connect(session, address.get(), ownsDevice));
         latest = first;
+    }
+
+    /// Connects a program's session with one address. It binds to the cluster of the node that it finds there first.
+    public static SessionLife kept(RdmaDevice device, boolean ownsDevice, EndpointAddress node, SessionOptions options,
+            Supplier<UUID> ids) {
+        List<ClusterMember> seed = List.of(new ClusterMember(0, node, 0, 0, false));
+        KnownMembers members = new KnownMembers(new KnownMembers.Seeds(() -> seed, true, Duration.ZERO), options.device().provider());
+        Allegiance allegiance = new Allegiance(members, new Enquirer(device, options, ids, SystemClock.NANOS));
+        SessionLife life = new SessionLife(device, ownsDevice, allegiance.guarding(() -> node), options, ids, Kind.KEPT);
+        members.met(node, life.first().node());
+        members.onDiscard(life::endIfAt);
+        return life;
+    }
+
+    /// Empty if the session takes any node that it finds.
+    Optional<Allegiance> allegiance() {
+        return address instanceof Allegiance.Guarded guarded ? Optional.of(guarded.allegiance()) : Optional.empty();
+    }
+
+    /// Whether the node is one of a cluster's members, or has been. It asks the node unless it knows that.
+    ///
+    /// @throws NodeUnavailableException if it has to ask, and the node is unreachable
+    public boolean hasPeers() {
+        return allegiance().filter(allegiance -> {
+            if (!allegiance.members().hasPeersOf(first().node())) {
+                address.admit(awaitOpen(0));
+            }
+            return allegiance.members().hasPeersOf(first().node());
+        }).isPresent();
+    }
+
+    /// Ends the session if it is with a node that the cluster has discarded. That may not know it, and serve what others have replaced.
+    void endIfAt(int discarded) {
+        SessionCore core = current();
+        if (core.node() == discarded) {
+            String why = "node " + core.node() + " was discarded";
+            core.end(End.UNREACHABLE, why, null);
+            core.state().endIdle(End.UNREACHABLE, why, null);
+        }
     }
 
     public SessionCore first() {
@@ -246,6 +289,9 @@ public final class SessionLife {
             if (next.node() != ended.node()) {
                 throw NodeUnavailableException.of(next.state().node() + " is node " + next.node() + " now, not node " + ended.node(), null);
             }
+            if (next.epoch() == ended.epoch()) {
+                address.readmit(next, next.node());
+            }
             if (next.epoch() == ended.epoch() && ended.state().isUnreachable()) {
                 Fence.endSession(device, next.state().node(), ended.hello(), options);
             }
@@ -274,6 +320,12 @@ public final class SessionLife {
 
     private SessionCore connect(ResumableSession session, EndpointAddress node, boolean ownsDevice) {
         SessionCore core = SessionCore.connect(session, device, ownsDevice, node, options, ids.get());
+        try {
+            address.admit(core);
+        } catch (RuntimeException e) {
+            core.close();
+            throw e;
+        }
         if (kind == Kind.IDLING) {
             core.state().holdings().allowIdleEnd();
         }

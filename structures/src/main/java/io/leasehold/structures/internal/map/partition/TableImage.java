@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.IntStream;
 
 /// The root of a map in format 5, or a copy of it, as it was read. Immutable.
 ///
@@ -95,6 +96,11 @@ public final class TableImage {
         long[] plain = words.clone();
         plain[0] = MapRoot.MANAGED_MAGIC;
         return MapRoot.decode(0, MemorySegment.ofArray(plain), codecs().getFirst(), codecs().getLast());
+    }
+
+    /// The nodes that have its partitions.
+    public List<Integer> nodes() {
+        return IntStream.range(0, count()).mapToObj(index -> cell(index).node()).distinct().toList();
     }
 
     Cell cell(int index) {

@@ -1,0 +1,49 @@
+package io.leasehold.lease.internal.client.control;
+
+import io.leasehold.lease.internal.names.Listing;
+import io.leasehold.lease.internal.protocol.ControlMessage.ReadRoster;
+import io.leasehold.lease.internal.protocol.ControlMessage.ReadStanding;
+import io.leasehold.lease.internal.protocol.ControlMessage.Reply;
+import io.leasehold.lease.internal.protocol.ControlMessage.Request;
+import io.leasehold.lease.internal.protocol.ControlMessage.RosterPage;
+import io.leasehold.lease.internal.protocol.ControlMessage.Standing;
+import io.leasehold.lease.internal.protocol.Feature;
+import io.leasehold.lease.internal.protocol.RosterCodec;
+import io.leasehold.rdma.EndpointAddress;
+import java.util.ArrayList;
+import java.util.List;
+
+/// One run of a node that a client asks about its cluster, through a session or without one.
+public interface Informant {
+    /// Whether a request is one of those below.
+    static boolean asks(Request request) {
+        return request instanceof ReadRoster || request instanceof ReadStanding;
+    }
+
+    /// Where the client has dialled it.
+    EndpointAddress address();
+
+    boolean offers(Feature feature);
+
+    <R extends Reply> R callHere(String operation, Request request, Class<R> expected);
+
+    /// Needs [Feature#STANDING].
+    default Standing standing() {
+        return callHere("ask for the node's cluster", new ReadStanding(), Standing.class);
+    }
+
+    /// Needs [Feature#MOVES].
+    default RosterPage page(int from) {
+        return callHere("read the roster", new ReadRoster(from), RosterPage.class);
+    }
+
+    default List<Listing> roster() {
+        List<Listing> page = page(0).listings();
+        List<Listing> all = new ArrayList<>(page);
+        while (page.size() == RosterCodec.LISTINGS_MAX && all.size() < Listing.NODES_MAX) {
+            page = page(page.getLast().node() + 1).listings();
+            all.addAll(page);
+        }
+        return all;
+    }
+}

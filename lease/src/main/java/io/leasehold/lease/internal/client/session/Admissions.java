@@ -1,0 +1,148 @@
+package io.leasehold.lease.internal.client.session;
+
+import com.google.common.base.Preconditions;
+import io.leasehold.lease.NameEntry;
+import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.lease.internal.names.Listing;
+import io.leasehold.lease.internal.names.ReservedNames;
+import io.leasehold.lease.internal.protocol.ControlMessage.Standing;
+import io.leasehold.lease.internal.protocol.Feature;
+import io.leasehold.rdma.EndpointAddress;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.IntPredicate;
+
+/// Makes members of the volatile nodes that a command was given, and of the members that have restarted. It sees all of them before it
+/// changes anything. A durable node becomes a member only by its cluster's catalogue.
+final class Admissions {
+    private static final System.Logger LOG = System.getLogger(Admissions.class.getName());
+
+    private final Allegiance allegiance;
+    private final KnownMembers members;
+    private final RosterChanges changes;
+    private final Function<EndpointAddress, SessionLife> probe;
+    private final Consumer<String> notes;
+    private final Map<EndpointAddress, Standing> seen = new LinkedHashMap<>();
+
+    Admissions(Allegiance allegiance, RosterChanges changes, Function<EndpointAddress, SessionLife> probe, Consumer<String> notes) {
+        this.allegiance = allegiance;
+        members = allegiance.members();
+        this.changes = changes;
+        this.probe = probe;
+        this.notes = notes;
+    }
+
+    void admitAll(IntPredicate seemsWell) {
+        List.copyOf(members.seedAddresses()).forEach(address -> examine(address).ifPresent(standing -> seen.put(address, standing)));
+        Preconditions.checkState(seen.entrySet().stream().allMatch(one -> isOwn(one.getKey(), one.getValue())),
+                "the nodes belong to different clusters, so nothing was changed: %s", Election.describe(seen));
+        seen.forEach((address, standing) -> members.met(address, standing.node()));
+        for (int node : members.numbers()) {
+            // A stranger at an address that only the roster has is a member that is down.
+            members.listed(node).filter(address -> !members.seedAddresses().contains(address) && seemsWell.test(node)
+                    && seen.values().stream().noneMatch(standing -> standing.node() == node)).ifPresent(address -> examine(address)
+                    .filter(standing -> standing.node() == node && isOwn(address, standing)).ifPresent(found -> seen.put(address, found)));
+        }
+        requireDistinctNumbers();
+        seen.entrySet().stream().filter(one -> !one.getValue().isDurable()).sorted(Comparator.comparingInt(one -> one.getValue().node()))
+                .forEach(one -> visit(one.getKey(), core -> settle(core, one.getValue())));
+        changes.publish(List.of());
+    }
+
+    private boolean isOwn(EndpointAddress address, Standing standing) {
+        return allegiance.objection(address, standing).isEmpty();
+    }
+
+    private Optional<Standing> examine(EndpointAddress address) {
+        return visit(address, core -> {
+            Allegiance.Verdict _ = allegiance.learnFrom(core);
+            return RosterChanges.standingOf(core);
+        });
+    }
+
+    private <T> Optional<T> visit(EndpointAddress address, Function<SessionCore, T> step) {
+        try {
+            SessionLife life = probe.apply(address);
+            try {
+                return Optional.of(step.apply(life.first()));
+            } finally {
+                life.close();
+            }
+        } catch (NodeUnavailableException e) {
+            LOG.log(System.Logger.Level.DEBUG, "the node at " + address + " stays what it was", e);
+            return Optional.empty();
+        }
+    }
+
+    private void requireDistinctNumbers() {
+        Map<Integer, Long> runs = new HashMap<>();
+        seen.forEach((address, standing) -> {
+            if (!standing.isDurable() && standing.own().isAbsent()) {
+                boolean isTaken = runs.computeIfAbsent(standing.node(), _ -> standing.epoch()) != standing.epoch()
+                        || members.listed(standing.node()).filter(listed -> hasOther(listed, standing)).isPresent();
+                Preconditions.checkState(!isTaken, "two nodes have the number %s; start the one at %s with another --node",
+                        standing.node(), address);
+            }
+        });
+    }
+
+    private boolean hasOther(EndpointAddress address, Standing standing) {
+        return visit(address, core -> core.node() == standing.node() && core.epoch() != standing.epoch()
+                && (!core.offers(Feature.STANDING) || isOwn(address, core.standing()))).orElse(false);
+    }
+
+    /// Returns whether the node is a member now.
+    private boolean settle(SessionCore core, Standing standing) {
+        Listing own = standing.own();
+        int node = standing.node();
+        if (core.epoch() != standing.epoch() || standing.hasLeft()) {
+            return false;
+        }
+        if (!own.isAbsent() && (members.hasLeft(node) || allegiance.isReplaced(standing))) {
+            changes.write(core, members.listings());
+            return keepOut(core, "was given up while it was unreachable");
+        }
+        if (own.isAbsent() && members.isDiscarded(node)
+                && NameListing.atNode(core).stream().map(NameEntry::name).anyMatch(ReservedNames::isOfCluster)) {
+            return keepOut(core, "was discarded, and still holds what the cluster has replaced");
+        }
+        String address = addressOf(standing, core.address());
+        if (own.isAbsent()) {
+            return changes.relist(core, own, admitted(own, address), false);
+        }
+        // A command of 0.3.0 has listed the address that it dialled.
+        boolean isMislisted = !address.equals(own.address()) && core.offers(Feature.STANDING)
+                && (!standing.address().isEmpty() || isLoopback(members.parse(own.address())));
+        return !isMislisted || changes.relist(core, own, changes.after(own, own.isActive(), address), false);
+    }
+
+    private boolean keepOut(SessionCore core, String why) {
+        notes.accept("node " + core.node() + " at " + core.address() + " " + why + "; it can join again after a restart");
+        return false;
+    }
+
+    /// What a node states counts. One that listens at all addresses of its host and advertises none gets the address that was dialled.
+    static String addressOf(Standing standing, EndpointAddress dialled) {
+        // A restarted node has another device at the same port.
+        return !standing.address().isEmpty() ? standing.address()
+                : (dialled.port() == 0 ? dialled : new EndpointAddress(dialled.provider(), dialled.host(), dialled.port(), 0)).toString();
+    }
+
+    /// Such an address is the near end of a tunnel, or of no use to other hosts anyway.
+    private static boolean isLoopback(EndpointAddress address) {
+        return address.host().matches("(?i)localhost|127\\..*|\\[::1]");
+    }
+
+    private Listing admitted(Listing absent, String address) {
+        int node = absent.node();
+        boolean keepsItsRoles = !members.hasLeft(node) && (members.listing(node).isPresent() || members.registrars().contains(node));
+        long latest = members.listings().stream().mapToLong(Listing::generation).max().orElse(0);
+        return keepsItsRoles ? changes.after(absent, true, address) : Listing.first(node, latest + 1, true, address);
+    }
+}

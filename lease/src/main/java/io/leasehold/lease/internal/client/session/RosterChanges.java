@@ -1,0 +1,184 @@
+package io.leasehold.lease.internal.client.session;
+
+import com.google.common.base.Preconditions;
+import com.google.common.collect.Lists;
+import io.leasehold.lease.LeaseConflictException;
+import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.lease.internal.names.Listing;
+import io.leasehold.lease.internal.names.Roster;
+import io.leasehold.lease.internal.protocol.ControlMessage.Done;
+import io.leasehold.lease.internal.protocol.ControlMessage.Enrol;
+import io.leasehold.lease.internal.protocol.ControlMessage.Relist;
+import io.leasehold.lease.internal.protocol.ControlMessage.Request;
+import io.leasehold.lease.internal.protocol.ControlMessage.Standing;
+import io.leasehold.lease.internal.protocol.ControlMessage.WriteRoster;
+import io.leasehold.lease.internal.protocol.Feature;
+import io.leasehold.lease.internal.protocol.RosterCodec;
+import java.util.HashSet;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.IntFunction;
+import java.util.function.LongFunction;
+import java.util.stream.Stream;
+
+/// Changes the roster for one command.
+///
+/// A running node's listing changes at that node first, and only if it is the one that the command has seen. The node thus puts rival
+/// commands in order, and one that was paused cannot act on what it saw before. A node of 0.3.0 takes any later listing.
+///
+/// @param at an open session at a member
+/// @param learn merges the roster of a session's node, or throws [NodeUnavailableException] if that is a stranger
+record RosterChanges(Allegiance allegiance, IntFunction<SessionCore> at, Consumer<SessionCore> learn) {
+    private static final System.Logger LOG = System.getLogger(RosterChanges.class.getName());
+
+    private KnownMembers members() {
+        return allegiance.members();
+    }
+
+    /// What a node states, or what one of 0.3.0 would.
+    static Standing standingOf(SessionCore core) {
+        int node = core.node();
+        Preconditions.checkState(core.offers(Feature.MOVES), "node %s is of an earlier release; upgrade all nodes first", node);
+        return core.offers(Feature.STANDING) ? core.standing() : new Standing(0, "", core.epoch(), core.offers(Feature.REPLICATION), 0, "",
+                0, core.page(node).listings().stream().filter(listing -> listing.node() == node).findFirst().orElse(Listing.absent(node)));
+    }
+
+    /// The listing that follows all that the node and this session know.
+    Listing after(Listing own, boolean isActive, String address) {
+        long known = members().listing(own.node()).map(Listing::version).orElse(0L);
+        return new Listing(own.node(), Math.max(known, own.version()) + 1, isActive, address);
+    }
+
+    /// Returns false if the node's listing is no longer `seen`.
+    boolean relist(SessionCore core, Listing seen, Listing next, boolean discards) {
+        try {
+            send(core, cluster -> core.offers(Feature.STANDING) ? new Relist(cluster, seen.version(), next, discards)
+                    : new WriteRoster(List.of(next)));
+        } catch (LeaseConflictException e) {
+            if (standingOf(core).own().equals(seen)) {
+                throw e;
+            }
+            return false;
+        }
+        members().merge(next);
+        return true;
+    }
+
+    void write(SessionCore core, List<Listing> listings) {
+        Lists.partition(listings, RosterCodec.LISTINGS_MAX)
+                .forEach(page -> send(core, cluster -> core.offers(Feature.STANDING) ? new Enrol(cluster, page) : new WriteRoster(page)));
+    }
+
+    /// A rival may found the cluster at any moment, and the request then needs its id.
+    private void send(SessionCore core, LongFunction<Request> request) {
+        long cluster = allegiance.cluster();
+        try {
+            core.call("list members", request.apply(cluster), Done.class);
+        } catch (LeaseConflictException e) {
+            allegiance.learnFrom(core).objection().ifPresent(objection -> {
+                throw new IllegalStateException(objection + "; another command has just taken it", e);
+            });
+            if (allegiance.cluster() == cluster) {
+                throw e;
+            }
+            send(core, request);
+        }
+    }
+
+    /// Writes the whole roster with `news` to each member that responds. This session believes them only once a node has accepted them.
+    void publish(List<Listing> news) {
+        NavigableMap<Integer, SessionCore> reached = tellAll(news);
+        // A member that is silent may have an id, which the others have lost in a restart.
+        if (allegiance.cluster() == 0 && reached.keySet().containsAll(members().numbers())
+                && reached.values().stream().allMatch(core -> core.offers(Feature.STANDING) && !core.offers(Feature.REPLICATION))) {
+            found(reached.firstEntry().getValue());
+            NavigableMap<Integer, SessionCore> _ = tellAll(List.of());
+        }
+    }
+
+    /// The id is the random epoch of the lowest node, so rival founders choose the same.
+    private void found(SessionCore lowest) {
+        try {
+            lowest.call("found the cluster", new Enrol(lowest.epoch(), List.of()), Done.class);
+        } catch (LeaseConflictException _) {
+            // A rival that knows of a lower node was faster.
+        }
+        learn.accept(lowest);
+    }
+
+    /// It also learns from each node, so of two commands that retire a node each, at least one sees what the other has done.
+    private NavigableMap<Integer, SessionCore> tellAll(List<Listing> news) {
+        NavigableMap<Integer, SessionCore> reached = new TreeMap<>();
+        Set<Integer> tried = new HashSet<>(Lists.transform(news, Listing::node));
+        while (!tried.containsAll(members().numbers())) {
+            for (int node : members().numbers().stream().filter(tried::add).toList()) {
+                try {
+                    SessionCore core = at.apply(node);
+                    learn.accept(core);
+                    Standing standing = standingOf(core);
+                    // A volatile node gets its first listing by its admission, since the roster's is about an earlier run.
+                    if (standing.isDurable() || !standing.own().isAbsent()) {
+                        write(core, Stream.concat(members().listings().stream(), news.stream()).toList());
+                        news.forEach(members()::merge);
+                        reached.put(node, core);
+                    }
+                } catch (NodeUnavailableException e) {
+                    LOG.log(System.Logger.Level.DEBUG, "the clients of node " + node + " learn the roster from the others", e);
+                }
+            }
+        }
+        if (reached.isEmpty()) {
+            throw NodeUnavailableException.of("no node has responded to the new list of members; try again", null);
+        }
+        return reached;
+    }
+
+    /// See [Roster#retire].
+    Optional<Roster.Departure> retire(int node) {
+        while (!members().hasLeft(node)) {
+            SessionCore core = at.apply(node);
+            Standing standing = standingOf(core);
+            Listing seen = standing.own();
+            if (seen.isAbsent() && !standing.isDurable()) {
+                throw NodeUnavailableException.of("node " + node + " has restarted; try again", null);
+            }
+            boolean takesNew = seen.isAbsent() || seen.isActive();
+            Listing leaving = takesNew ? after(seen, false, seen.isAbsent() ? Admissions.addressOf(standing, core.address())
+                    : seen.address()) : seen;
+            if (!takesNew || relist(core, seen, leaving, false)) {
+                members().merge(leaving);
+                publish(List.of());
+                if (!leaving.hasLeft()) {
+                    return Optional.of(new Leaving(this, leaving, takesNew));
+                }
+            }
+        }
+        return Optional.empty();
+    }
+
+    private record Leaving(RosterChanges changes, Listing listing, boolean isOwnDoing) implements Roster.Departure {
+        @Override
+        public void cancel() {
+            boolean _ = isOwnDoing && change(true, listing.address(), false);
+        }
+
+        @Override
+        public boolean complete(boolean discards) {
+            return change(false, "", discards);
+        }
+
+        private boolean change(boolean isActive, String address, boolean discards) {
+            int node = listing.node();
+            boolean isChanged = !changes.members().hasLeft(node)
+                    && changes.relist(changes.at.apply(node), listing, changes.after(listing, isActive, address), discards);
+            if (isChanged) {
+                changes.publish(List.of());
+            }
+            return isChanged;
+        }
+    }
+}
