@@ -5,6 +5,7 @@ import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.call.Call;
 import io.leasehold.lease.call.CallProvider;
+import io.leasehold.lease.internal.names.DurableIdentity;
 import io.leasehold.lease.internal.names.ReservedNames;
 import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.rdma.internal.stream.StreamHandler;
@@ -42,7 +43,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Serves the calls of clients and of other nodes. Thread-safe.
-final class Provider implements CallProvider, StreamHandler, IncomingStreams.Service {
+final class Provider implements CallProvider, StreamHandler, IncomingStreams.Service, DurableIdentity {
     private static final int NAMES_MAX = 256;
     private static final Duration CHECKUP_TIMEOUT = Duration.ofSeconds(1);
 
@@ -133,6 +134,11 @@ final class Provider implements CallProvider, StreamHandler, IncomingStreams.Ser
             CompletableFuture<byte[]> _ = encoded.whenComplete((_, _) -> response.cancel(false));
         }
         return encoded;
+    }
+
+    @Override
+    public long cluster() {
+        return data.identity().cluster();
     }
 
     private CompletableFuture<Response> serve(Origin call, Request request) {
