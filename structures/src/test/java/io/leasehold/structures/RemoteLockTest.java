@@ -312,10 +312,25 @@ final class RemoteLockTest {
     }
 
     @Test
+    void aClientWhoseClockIsAheadDoesNotMakeTokensGoBackAtARestart() {
+        MemoryNode node = own(MemoryNode.start(NODE));
+        int port = node.address().port();
+        Leasehold client = connect("127.0.0.1:" + port);
+        tokenOfOneHold(client.lock("lock"));
+        long token = tokenOfOneHold(lockAt(client, "lock", Duration.ofDays(1)));
+
+        node.close();
+        start(NODE.withDevice(NODE.device().withAddress("127.0.0.1", port)));
+
+        assertThat(tokenOfOneHold(connect("127.0.0.1:" + port).lock("lock"))).isGreaterThan(token);
+    }
+
+    @Test
     void theNodeKeepsALockFromTheFuture_andMemoryThatOnlyLooksLikeOne() {
         MemoryNode node = own(MemoryNode.start(NODE));
         Leasehold client = connect("127.0.0.1:" + node.address().port());
         client.session().openOrCreate("lock/own", 128);
+        // Only the first holder at a node is believed against the node's clock.
         long ahead = tokenOfOneHold(lockAt(client, "ahead", Duration.ofDays(1)));
         tokenOfOneHold(client.lock("usual"));
         awaitNames(node, 2);

@@ -35,6 +35,8 @@ public final class Tenure implements Hold {
     /// A waiter may have the free cell for so long, and looks for an interrupt as often.
     static final Duration WAIT = Duration.ofMillis(250);
     private static final int CHANGES_PER_LIFE = 4;
+    /// A client raises a token by so much without asking the node for the time.
+    private static final long STEP_MICROS = TimeUnit.SECONDS.toMicros(1);
 
     private final Cells cells;
     private final long token;
@@ -79,7 +81,7 @@ public final class Tenure implements Hold {
                 batch.compareAndSwap(first, Long.BYTES, 0, ReservedNames.LOCK_MARK);
                 batch.execute();
                 long last = batch.previous(position);
-                long token = Math.max(last + 1, ChronoUnit.MICROS.between(Instant.EPOCH, wallClock.instant()));
+                long token = Math.max(last + 1, micros(timeOfHold(part, last, wallClock.instant())));
                 // The node has executed this under the first lease, which was therefore live when it granted the second.
                 if (first.compareAndSwap(0, last, token) != last || !second.isLive()) {
                     return Optional.empty();
@@ -98,6 +100,16 @@ public final class Tenure implements Hold {
                 first.close();
             }
         }
+    }
+
+    /// Tokens that one wrong clock has pushed into the future would go back when the node restarts. So a long step needs the consent of
+    /// the node's clock, unless the node has no token yet to go on from.
+    private static Instant timeOfHold(Session node, long last, Instant own) {
+        return last == 0 || micros(own) - last < STEP_MICROS ? own : Comparators.min(own, node.wallClock().orElse(own));
+    }
+
+    private static long micros(Instant time) {
+        return ChronoUnit.MICROS.between(Instant.EPOCH, time);
     }
 
     private void start(Lease first) {
