@@ -1,20 +1,26 @@
 package io.leasehold.structures;
 
 import com.google.common.base.Preconditions;
+import io.leasehold.lease.internal.names.ReservedNames;
+import io.leasehold.lease.internal.names.Roster;
 import io.leasehold.rdma.internal.shared.InternalApi;
+import io.leasehold.structures.internal.backup.Turn;
 import io.leasehold.structures.internal.replicated.ClusterClient;
 import io.leasehold.structures.internal.replicated.MovePlan;
 import io.leasehold.structures.internal.replicated.Survey;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
 import io.leasehold.structures.internal.replicated.protocol.Layout;
+import io.leasehold.structures.internal.replicated.protocol.LockRequest;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.replicated.protocol.Place;
+import io.leasehold.structures.internal.replicated.protocol.Request;
 import io.leasehold.structures.internal.retry.Deadline;
 import io.leasehold.structures.internal.retry.TimeLimit;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -28,13 +34,18 @@ public final class GroupMoves {
     private static final Duration POLL = Duration.ofMillis(100);
     /// A member that was added may have been started just now.
     private static final TimeLimit JOINING = TimeLimit.fixed(Duration.ofSeconds(5));
+    /// A roster follows the catalogue after a moment.
+    private static final TimeLimit ANNOUNCING = TimeLimit.fixed(Duration.ofSeconds(1));
+    private static final String LOCK = ReservedNames.MEMBERS.name();
 
+    private final Members members;
     private final ClusterClient client;
     private final TimeLimit wait;
     private final Consumer<String> progress;
 
-    private GroupMoves(ClusterClient client, Duration wait, Consumer<String> progress) {
-        this.client = client;
+    private GroupMoves(Members members, Duration wait, Consumer<String> progress) {
+        this.members = members;
+        client = members.client();
         this.wait = TimeLimit.fixed(wait);
         this.progress = progress;
     }
@@ -45,7 +56,32 @@ public final class GroupMoves {
     /// @param progress gets a line for each step
     /// @throws IllegalArgumentException if the client's nodes are not durable
     public static GroupMoves of(Leasehold client, Duration wait, Consumer<String> progress) {
-        return new GroupMoves(client.members().client(), wait, progress);
+        return of(client.members(), wait, progress);
+    }
+
+    /// As [#of(Leasehold, Duration, Consumer)].
+    public static GroupMoves of(Members members, Duration wait, Consumer<String> progress) {
+        return new GroupMoves(members, wait, progress);
+    }
+
+    /// Waits until no other command moves groups or removes a member, since each checks and plans as if it were alone.
+    ///
+    /// @param warnings is told if there is no lock to take
+    /// @throws IllegalStateException if another command is still at work after the time that one move may take
+    @SuppressWarnings("exports") // Only the command line calls it, to which the internal package is exported.
+    public Turn takeTurn(Consumer<String> warnings) {
+        RemoteLock lock = RemoteLock.open(members.session(), LOCK);
+        String alone = "make sure that no other command changes the members meanwhile: ";
+        Turn turn = new Turn(lock, lock::isHeldByCurrentThread, wait.length(),
+                () -> warnings.accept("waits for another command that changes the members"), e -> warnings.accept(alone + e.getMessage()));
+        Request.Body probe = new Request.Propose(LockRequest.PROBE);
+        if (client.ask(Place.CATALOGUE.group(), probe, client.begin("reading the members")).response().answer() instanceof Answer.Data) {
+            Preconditions.checkState(turn.take(), "another command is still changing the members, and this one has changed nothing");
+        } else {
+            // Such a lock would keep its own node from being drained.
+            warnings.accept(alone + "the cluster's locks are not replicated");
+        }
+        return turn;
     }
 
     /// Throws what [#rebalance] would before its first change.
@@ -62,23 +98,69 @@ public final class GroupMoves {
 
     /// Throws what [#drain] would before its first change.
     public void checkDrain(int node) {
-        MovePlan _ = plan(Set.of(node));
+        if (!hasLeft(node)) {
+            MovePlan _ = plan(Set.of(node));
+        }
     }
 
     /// Spreads a member's replicas over the others, and removes it. It then stops by itself.
     ///
-    /// @throws IllegalArgumentException if there is no such member
-    /// @throws IllegalStateException if a member may be of 0.2.0, or a group would lack a replica or a majority
+    /// @throws IllegalArgumentException if there has been no such member
+    /// @throws IllegalStateException if a member may be of 0.2.0, or a group would lack a replica or a majority, or does in the end
     public void drain(int node) {
-        if (!isLeaving(node)) {
+        Optional<Layout.Member> member = members.layout().member(node);
+        if (!hasLeft(node) && member.filter(Layout.Member::isLeaving).isEmpty()) {
             carryOut(Set.of(node));
             // The removal moves what was created meanwhile, but would not refuse to leave that short of a replica.
             checkDrain(node);
-            client.onCatalogue(new Operation.RemoveMember(node), client.begin("removing node " + node));
         }
-        await("node " + node + " is still leaving", survey -> survey.layout().member(node).isEmpty()
-                && survey.foremost(Place.CATALOGUE.group()).filter(replica -> !replica.voters().contains(node)).isPresent());
+        remove(node);
+        // Programs and earlier releases take no turns. A node that has never joined has had nothing to give.
+        List<Integer> lacking = client.peers().layout().groups().stream().filter(group -> group.nodes().size() < group.replicas())
+                .map(Layout.Group::id).toList();
+        Preconditions.checkState(lacking.isEmpty() || member.filter(one -> !one.isActive() && !one.isLeaving()).isPresent(),
+                "node %s has left, but the groups %s lack a replica; add a member by `members add`", node, lacking);
         progress.accept("node " + node + " is no member any more");
+    }
+
+    /// Removes a member, and waits until no group counts on it, so that it may be switched off. It does nothing more if that was done.
+    ///
+    /// @throws IllegalArgumentException if there has been no such member, or it is the last active one
+    /// @throws IllegalStateException if no majority of the other members responds
+    public void remove(int node) {
+        Optional<Long> generation = beginRemoval(node).member(node).map(Layout.Member::generation);
+        await("node " + node + " is still leaving", survey -> {
+            Optional<Layout.Member> now = survey.layout().member(node);
+            // The number may have been given to a new member, which becomes a voter when it joins.
+            return now.filter(member -> generation.equals(Optional.of(member.generation()))).isEmpty()
+                    && (now.filter(Layout.Member::isActive).isPresent()
+                            || survey.foremost(Place.CATALOGUE.group()).filter(replica -> !replica.voters().contains(node)).isPresent());
+        });
+    }
+
+    private Layout beginRemoval(int node) {
+        Layout before = members.layout();
+        try {
+            return members.beginRemoval(node);
+        } catch (IllegalArgumentException e) {
+            boolean isGone = before.member(node).isPresent() ? members.layout().member(node).isEmpty() : hasLeft(node);
+            if (!isGone) {
+                throw e;
+            }
+            return before;
+        }
+    }
+
+    /// The catalogue forgets a member, whereas the rosters of the others go on naming it.
+    private boolean hasLeft(int node) {
+        if (members.layout().member(node).isPresent()) {
+            return false;
+        }
+        Roster roster = members.session().cluster().roster();
+        return holdsWithin(ANNOUNCING, _ -> {
+            roster.refresh();
+            return roster.hasLeft(node);
+        });
     }
 
     /// Moves one group, even if a program has chosen its nodes.
@@ -86,20 +168,13 @@ public final class GroupMoves {
     /// @param nodes the first is to lead
     /// @throws IllegalArgumentException if there is no such group, or these are not as many active members as it has
     public void move(int group, List<Integer> nodes) {
-        begin(new Operation.Move(group, layout().group(group).map(Layout.Group::nodes).orElse(List.of()), nodes));
-        awaitArrival(group, Set.copyOf(nodes));
-    }
-
-    private Layout layout() {
-        return client.onCatalogue(new Operation.Find(""), client.begin("reading the members")).layout();
-    }
-
-    private boolean isLeaving(int node) {
-        return layout().member(node).filter(Layout.Member::isLeaving).isPresent();
+        Operation.Move move = new Operation.Move(group, members.layout().group(group).map(Layout.Group::nodes).orElse(List.of()), nodes);
+        begin(move);
+        finish(move, Set.copyOf(nodes));
     }
 
     private MovePlan plan(Set<Integer> drained) {
-        List<Integer> added = layout().members().stream().filter(member -> !member.isActive() && !member.isLeaving())
+        List<Integer> added = members.layout().members().stream().filter(member -> !member.isActive() && !member.isLeaving())
                 .map(Layout.Member::node).filter(node -> !drained.contains(node)).toList();
         boolean _ = added.isEmpty() || holdsWithin(JOINING, survey -> survey.allRespond(added));
         return MovePlan.of(client, drained);
@@ -118,14 +193,14 @@ public final class GroupMoves {
             while (begun < Math.min(moves.size(), done + MOVES_AT_ONCE)) {
                 begin(moves.get(begun++));
             }
-            awaitArrival(moves.get(done).group(), plan.leaders());
+            finish(moves.get(done), plan.leaders());
             progress.accept("group " + moves.get(done).group() + " has moved (" + (done + 1) + " of " + moves.size() + ")");
         }
     }
 
     /// Until they are over, the members' room does not show what they will store.
     private void finishEarlierMoves(Set<Integer> drained) {
-        Layout layout = layout();
+        Layout layout = members.layout();
         Survey survey = Survey.of(client.peers());
         for (Layout.Group group : layout.groups()) {
             if (group.isMoving() && Collections.disjoint(group.nodes(), drained)) {
@@ -141,6 +216,13 @@ public final class GroupMoves {
         client.onCatalogue(move, client.begin("moving group " + move.group()));
         progress.accept("group " + move.group() + (move.from().containsAll(move.to()) ? " is handed to node " + move.to().getFirst()
                 : " moves from the nodes " + move.from() + " to " + move.to()));
+    }
+
+    private void finish(Operation.Move move, Set<Integer> leaders) {
+        awaitArrival(move.group(), leaders);
+        List<Integer> nodes = client.peers().layout().group(move.group()).map(Layout.Group::nodes).orElse(move.to());
+        Preconditions.checkState(nodes.equals(move.to()), "something else has moved group %s to the nodes %s meanwhile; repeat the command",
+                move.group(), nodes);
     }
 
     /// Waits until a group is on its nodes. If all of those respond, it also waits until the others have freed their replicas, and until

@@ -7,7 +7,9 @@ import io.leasehold.lease.Session;
 import io.leasehold.structures.internal.lock.ClusterLocks;
 import io.leasehold.structures.internal.replicated.Checkups;
 import io.leasehold.structures.internal.replicated.ClusterClient;
+import io.leasehold.structures.internal.replicated.MovePlan;
 import io.leasehold.structures.internal.replicated.Peers;
+import io.leasehold.structures.internal.replicated.Survey;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
 import io.leasehold.structures.internal.replicated.protocol.Layout;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
@@ -30,6 +32,7 @@ public final class Members {
     private static final Duration SUPPORT_TIMEOUT = Duration.ofSeconds(2);
     private static final TimeLimit RECONNECT = TimeLimit.fixed(Duration.ofSeconds(2));
 
+    private final Session session;
     private final ClusterClient client;
 
     /// Where a member is in its life.
@@ -89,7 +92,12 @@ public final class Members {
 
     Members(Session session, Pacing pacing) {
         Preconditions.checkArgument(session.isDurable(), "the client's node is not durable, so it has no members; start it with --data");
+        this.session = session;
         client = ClusterClient.of(session, TimeLimit.DEFAULT, pacing);
+    }
+
+    Session session() {
+        return session;
     }
 
     ClusterClient client() {
@@ -179,7 +187,21 @@ public final class Members {
     /// Begins to remove a member, whether it runs or not. It is [State#LEAVING] until its replicas have moved, and then stops.
     ///
     /// @throws IllegalArgumentException if there is no such member, or it is the last active one
+    /// @throws IllegalStateException if no majority of the other members responds; nothing has changed
     public void remove(int node) {
-        client.onCatalogue(new Operation.RemoveMember(node), client.begin("removing node " + node));
+        Layout _ = beginRemoval(node);
+    }
+
+    /// Returns the layout just after the change.
+    Layout beginRemoval(int node) {
+        if (layout().member(node).filter(Layout.Member::isActive).isPresent()) {
+            MovePlan.requireMajorityWithout(node, Survey.of(client.peers()));
+        }
+        return client.onCatalogue(new Operation.RemoveMember(node), client.begin("removing node " + node)).layout();
+    }
+
+    /// The layout as of now.
+    Layout layout() {
+        return client.onCatalogue(new Operation.Find(""), client.begin("reading the members")).layout();
     }
 }

@@ -1,14 +1,15 @@
 package io.leasehold.tools;
 
 import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.structures.GroupMoves;
 import io.leasehold.structures.Members;
 import io.leasehold.structures.Members.Member;
+import io.leasehold.structures.internal.backup.Turn;
 import io.leasehold.tools.Watch.Look;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -22,8 +23,6 @@ import picocli.CommandLine.Spec;
 @Command(name = "members", mixinStandardHelpOptions = true,
         description = "Shows and changes the members of a durable cluster. It is enough that one of the named nodes responds.")
 final class MembersCommand {
-    private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
-
     @Spec
     private CommandSpec spec = CommandSpec.create();
 
@@ -65,7 +64,16 @@ final class MembersCommand {
             @Parameters(paramLabel = "HOST:PORT", description = "where members and clients reach it") String address)
             throws InterruptedException {
         try (Watch watch = nodes.open()) {
-            reach(watch).members().add(node, address);
+            Members members = reach(watch).members();
+            try {
+                members.add(node, address);
+            } catch (IllegalArgumentException e) {
+                // An earlier attempt may have taken effect without a response.
+                if (members.list().stream().noneMatch(member -> member.node() == node && member.address().equals(address.strip())
+                        && member.state() == Members.State.ADDED)) {
+                    throw e;
+                }
+            }
             return print(List.of("node " + node + " at " + address + " is added; it joins when it runs with an empty data directory"));
         }
     }
@@ -80,15 +88,9 @@ final class MembersCommand {
             throw new IllegalArgumentException("--wait " + waitSeconds + " is negative");
         }
         try (Watch watch = nodes.open()) {
-            Members members = reach(watch).members();
-            members.remove(node);
-            long startNanos = System.nanoTime();
-            while (members.list().stream().anyMatch(member -> member.node() == node && member.state() == Members.State.LEAVING)) {
-                if (System.nanoTime() - startNanos >= TimeUnit.SECONDS.toNanos(waitSeconds)) {
-                    throw new IllegalStateException("node " + node + " is still leaving after " + waitSeconds + " s, and the removal goes"
-                            + " on; each of its groups needs a majority to move, and `members list` shows them");
-                }
-                TimeUnit.NANOSECONDS.sleep(POLL_INTERVAL.toNanos());
+            GroupMoves moves = GroupMoves.of(reach(watch).members(), Duration.ofSeconds(waitSeconds), _ -> { });
+            try (Turn _ = moves.takeTurn(this::warn)) {
+                moves.remove(node);
             }
             return print(List.of("node " + node + " is removed"));
         }
@@ -120,6 +122,11 @@ final class MembersCommand {
                     member.isResponding() ? "yes" : "no", member.isResponding() ? Quantity.bytes(Math.max(0, member.roomBytes())) : "-"));
         }
         return table;
+    }
+
+    private void warn(String text) {
+        spec.commandLine().getErr().println("members: " + Terminal.harmless(text));
+        spec.commandLine().getErr().flush();
     }
 
     private int print(List<String> lines) {

@@ -4,6 +4,7 @@ import com.google.common.base.Preconditions;
 import io.leasehold.structures.GroupMoves;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.Partitions;
+import io.leasehold.structures.internal.backup.Turn;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
@@ -40,9 +41,11 @@ final class MoveCommands {
     static int rebalance(@Mixin Client io, @Mixin Wait wait) throws IOException, InterruptedException {
         return io.run(client -> {
             Optional<GroupMoves> groups = wait.groups(client, io);
-            groups.ifPresent(GroupMoves::checkRebalance);
-            Partitions.of(client, progress(io)).rebalance();
-            groups.ifPresent(GroupMoves::rebalance);
+            try (Turn _ = groups.map(moves -> moves.takeTurn(io::note)).orElse(null)) {
+                groups.ifPresent(GroupMoves::checkRebalance);
+                Partitions.of(client, progress(io)).rebalance();
+                groups.ifPresent(GroupMoves::rebalance);
+            }
             return ExitStatus.OK;
         });
     }
@@ -54,10 +57,12 @@ final class MoveCommands {
             boolean discard) throws IOException, InterruptedException {
         return io.run(client -> {
             Optional<GroupMoves> groups = wait.groups(client, io);
-            groups.ifPresent(moves -> moves.checkDrain(node));
-            // A durable member stops when its groups have left, so they go last.
-            Partitions.of(client, progress(io)).drain(node, discard);
-            groups.ifPresent(moves -> moves.drain(node));
+            try (Turn _ = groups.map(moves -> moves.takeTurn(io::note)).orElse(null)) {
+                groups.ifPresent(moves -> moves.checkDrain(node));
+                // A durable member stops when its groups have left, so they go last.
+                Partitions.of(client, progress(io)).drain(node, discard);
+                groups.ifPresent(moves -> moves.drain(node));
+            }
             return ExitStatus.OK;
         });
     }

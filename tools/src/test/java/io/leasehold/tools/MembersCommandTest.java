@@ -2,6 +2,7 @@ package io.leasehold.tools;
 
 import static io.leasehold.tools.WatchMainTest.run;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
@@ -10,6 +11,7 @@ import io.leasehold.lease.DurableNode;
 import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.structures.Leasehold;
+import io.leasehold.structures.Members;
 import io.leasehold.testkit.Await;
 import io.leasehold.testsupport.Ports;
 import io.leasehold.tools.WatchMainTest.Printed;
@@ -19,6 +21,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -112,6 +118,95 @@ final class MembersCommandTest {
             assertThat(shell.ok("drain", 0)).contains("group 1 has moved (1 of 1)", "node 0 is no member any more");
             assertThat(nodes.getFirst().whenEnded()).succeedsWithin(LONG);
             assertThat(single.incrementAndGet()).isEqualTo(8);
+        }
+    }
+
+    private static List<Integer> voters(Leasehold client, int member, int group) {
+        return client.members().list().stream().filter(one -> one.node() == member).flatMap(one -> one.replicas().stream())
+                .filter(replica -> replica.group() == group).findAny().orElseThrow().voters();
+    }
+
+    @Test
+    void ofTwoDrainsAtOnceOneIsRefused_andChangesNothing() {
+        startFounders();
+        try (Leasehold client = Leasehold.connect(founders); ExecutorService threads = Executors.newCachedThreadPool()) {
+            client.counter("counter").timeout(LONG).replicasOn(0, 1).open().set(1);
+
+            List<Printed> printed = Stream.of(0, 1)
+                    .map(node -> CompletableFuture.supplyAsync(() -> new Shell(founders).run("drain", node), threads)).toList().stream()
+                    .map(CompletableFuture::join).toList();
+
+            assertThat(printed).map(Printed::code).as("%s", printed).containsExactlyInAnyOrder(0, 1);
+            int stayed = printed.getFirst().code() == 0 ? 1 : 0;
+            assertThat(printed.get(stayed).err()).contains("would lack a replica");
+            assertThat(voters(client, 2, 1)).containsExactly(stayed, 2);
+            client.session().roster().refresh();
+            assertThat(client.session().roster().isActive(stayed)).isTrue();
+        }
+    }
+
+    @Test
+    void aRemovalEndsWhenTheNodeMayBeSwitchedOff_andCanBeRepeated() {
+        startFounders();
+        Shell shell = new Shell(founders);
+        try (Leasehold client = Leasehold.connect(founders)) {
+            for (int node : List.of(2, 1)) {
+                assertThat(run("members", "remove", String.valueOf(node), "--node", founders).code()).isZero();
+                assertThat(client.members().list().stream().flatMap(member -> member.replicas().stream()))
+                        .anyMatch(replica -> !replica.voters().contains(node));
+                nodes.get(node).close();
+            }
+            assertThat(client.counter("counter").timeout(LONG).replicas(1).open().incrementAndGet()).isOne();
+        }
+        assertThat(run("members", "remove", "1", "--node", founders)).isEqualTo(new Printed(0, "node 1 is removed\n", ""));
+        assertThat(shell.ok("drain", 2)).contains("node 2 is no member any more");
+    }
+
+    @Test
+    void aRemovalThatWouldLeaveNoMajorityIsRefused() {
+        startFounders();
+        nodes.getLast().close();
+
+        assertFails(run("members", "remove", "1", "--wait", "5", "--node", founders), 1, "without node 1, no majority");
+        assertThat(run("members", "remove", "2", "--node", founders).code()).isZero();
+    }
+
+    @Test
+    void aDrainSaysIfAnotherCommandHasLeftAGroupShort() {
+        List.of(0, 1).forEach(node -> start(node, 2));
+        try (Leasehold client = Leasehold.connect(addresses.getFirst())) {
+            client.counter("counter").timeout(LONG).replicas(2).open().set(1);
+            client.members().remove(1);
+            new Shell(addresses.getFirst()).fails(1, "the groups [1] lack a replica", "drain", 1);
+        }
+    }
+
+    @Test
+    void aDrainEndsAlthoughItsNumberIsGivenOutAgain() {
+        List.of(0, 1).forEach(node -> start(node, 2));
+        try (Leasehold client = Leasehold.connect(addresses.getFirst()); ExecutorService threads = Executors.newCachedThreadPool()) {
+            client.counter("counter").timeout(LONG).replicasOn(1).open().set(1);
+            Members members = client.members();
+            Future<?> added = threads.submit(
+                    () -> Await.until(LONG, "the number is free", () -> catchThrowable(() -> members.add(1, addresses.get(2))) == null));
+
+            new Shell(addresses.getFirst()).ok("drain", 1, "--wait", 20);
+
+            assertThat(added).succeedsWithin(LONG);
+            assertThat(members.list()).map(Members.Member::state).containsExactly(Members.State.ACTIVE, Members.State.ADDED);
+        }
+    }
+
+    @Test
+    void membersThatNeverStartCostNoMajority_andAddingCanBeRepeated() {
+        start(0, 1);
+        Await.until(LONG, "it has joined", () -> list().out().contains("active"));
+        for (int node : List.of(1, 2, 2)) {
+            assertThat(run("members", "add", String.valueOf(node), addresses.get(node), "--node", founders).err()).isEmpty();
+        }
+        assertFails(run("members", "add", "2", addresses.get(3), "--node", founders), 2, "is a member already");
+        for (String node : List.of("1", "2")) {
+            assertThat(run("members", "remove", node, "--node", founders).code()).isZero();
         }
     }
 

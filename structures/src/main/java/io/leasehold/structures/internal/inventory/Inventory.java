@@ -54,7 +54,14 @@ public final class Inventory {
 
     public Stream<Found> list() {
         List<Structure> replicated = opener.replication(TimeLimit.DEFAULT).map(Replication::list).orElse(List.of());
-        return Streams.concat(replicated.stream().map(this::of), replicatedLocks(), unreplicated());
+        return Streams.concat(replicated.stream().map(this::of), replicatedLocks(), unreplicated()).filter(found -> !isOfCommands(found));
+    }
+
+    /// The locks by which commands take turns belong to no program.
+    private static boolean isOfCommands(Found found) {
+        String name = found.description().name();
+        return name.startsWith(ReservedNames.LOCK_PREFIX + ReservedNames.LIBRARY_PREFIX)
+                || (found.description().type().equals(LockType.TYPE) && name.startsWith(ReservedNames.LIBRARY_PREFIX));
     }
 
     /// A member lists the names of its cluster in place of their parts.

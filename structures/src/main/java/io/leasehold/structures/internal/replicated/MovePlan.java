@@ -74,12 +74,24 @@ public record MovePlan(List<Operation.Move> moves, Set<Integer> leaders, List<St
         return Decoder.read(ClusterClient.expect(answer, Answer.Data.class, deadline).bytes(), in -> in.list(Demand::decode));
     }
 
+    private static List<Integer> othersThan(int node, Survey survey) {
+        return survey.layout().members().stream().filter(member -> member.isActive() && member.node() != node).map(Layout.Member::node)
+                .toList();
+    }
+
+    /// The catalogue would stand still until the missing members are back, and nothing could take the removal back.
+    ///
+    /// @throws IllegalStateException if there are other active members, and no majority of them responds
+    public static void requireMajorityWithout(int node, Survey survey) {
+        List<Integer> others = othersThan(node, survey);
+        Preconditions.checkState(others.isEmpty() || survey.mostRespond(others), "without node %s, no majority of the members %s would"
+                + " respond; start those that are down, or remove them first", node, others);
+    }
+
     private static void requireMajorities(Survey survey, List<Demand> demands, int node) {
         Preconditions.checkArgument(survey.layout().member(node).isPresent(), "node %s is no member of the cluster", node);
-        List<Integer> others = survey.layout().members().stream().filter(member -> member.isActive() && member.node() != node)
-                .map(Layout.Member::node).toList();
-        Preconditions.checkState(!others.isEmpty(), "node %s is the last active member", node);
-        Preconditions.checkState(survey.mostRespond(others), "without node %s, no majority of the members %s would respond", node, others);
+        Preconditions.checkState(!othersThan(node, survey).isEmpty(), "node %s is the last active member", node);
+        requireMajorityWithout(node, survey);
         for (Demand demand : demands) {
             List<Integer> holders = survey.layout().holders(demand.group());
             List<Integer> voters = survey.foremost(demand.group()).map(Answer.Progress::voters).orElse(holders);
