@@ -69,7 +69,7 @@ record MapOpening<K, V>(MapCodecs<K, V> codecs, MapOptions options, AccessPath p
                 heaps.discard(name, settings.timeout(), spread.handle().heapName(), cause);
                 spread.handle().abandon();
             }
-            return heaps.onHeap(wanted, settings.timeout(), use(name), store);
+            return heaps.onHeapAgain(wanted, settings.timeout(), use(name), store);
         };
         return heaps.onHeap(wanted, settings.timeout(), use(name), heap -> heaps.opener().shares().of(
                 List.of(Table.localName(heap), wanted, settings, shared), name,

@@ -65,7 +65,7 @@ public record Heaps(Opener opener) {
             Handle<E> first = attach.apply(heap);
             return use.store.apply(!settings.recreates() ? first : new Recreating<>(new Replaceable<>(first, (gone, cause) -> {
                 discard(wanted.name(), timeout, gone.heapName(), cause);
-                Handle<E> next = onHeap(wanted, timeout, use, attach);
+                Handle<E> next = onHeapAgain(wanted, timeout, use, attach);
                 gone.abandon();
                 return next;
             })));
@@ -96,6 +96,15 @@ public record Heaps(Opener opener) {
                 throw LeaseConflictException.of("other clients keep destroying it", e);
             }
         });
+    }
+
+    /// As [#onHeap], for a handle whose structure is gone. A replicated one that has taken the name would hide the new one from all others.
+    public <T> T onHeapAgain(Description wanted, TimeLimit timeout, Use<?, ?> use, Function<RemoteHeap, T> step) {
+        if (opener.replication(timeout).flatMap(catalogue -> catalogue.find(wanted.name())).isPresent()) {
+            throw NoSuchNameException.of("'" + wanted.name() + "' is gone, and its name is that of a replicated structure now; open that"
+                    + " without recreateIfLost", null);
+        }
+        return onHeap(wanted, timeout, use, step);
     }
 
     private RemoteHeap openHeap(Session now, Description wanted, long rootBytes) {

@@ -21,8 +21,9 @@ final class WorkService implements Service {
         this.memory = memory;
         byte[] root = new byte[WorkRoot.BYTES];
         memory.read(memory.root(), root, 0, root.length);
-        state = new WorkState(WorkRoot.decode(memory.name(), MemorySegment.ofArray(root)));
         startNanos = memory.nanos();
+        // Consumers tell jobs apart by their ids, also from those of an earlier queue of the name. No queue takes a job a nanosecond.
+        state = new WorkState(WorkRoot.decode(memory.name(), MemorySegment.ofArray(root)), startNanos & (Long.MAX_VALUE >> 1));
     }
 
     @Override

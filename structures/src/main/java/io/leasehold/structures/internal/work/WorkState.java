@@ -62,7 +62,12 @@ public final class WorkState implements TimedState {
     }
 
     WorkState(WorkShape shape) {
+        this(shape, 0);
+    }
+
+    WorkState(WorkShape shape, long firstId) {
         this.shape = shape;
+        nextId = firstId;
     }
 
     long sizeBytes() {
