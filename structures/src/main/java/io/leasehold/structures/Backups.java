@@ -1,8 +1,11 @@
 package io.leasehold.structures;
 
+import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.Session;
+import io.leasehold.lease.internal.names.ReservedNames;
 import io.leasehold.rdma.internal.shared.InternalApi;
 import io.leasehold.structures.internal.backup.BackupClient;
+import io.leasehold.structures.internal.backup.Turn;
 import io.leasehold.structures.internal.inventory.Inventory;
 import io.leasehold.structures.internal.inventory.StructureTypes;
 import io.leasehold.structures.internal.replicated.protocol.Structure;
@@ -15,6 +18,7 @@ import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /// What `leasehold dump` and `leasehold restore` need of a client beyond its API.
@@ -29,6 +33,12 @@ public final class Backups {
     /// @param timeout how long to wait for a leader
     public static BackupClient of(Leasehold client, Duration timeout) {
         return new BackupClient(client.opener.replication(TimeLimit.fixed(timeout)).orElseThrow());
+    }
+
+    /// The turn that a restore has throughout, and a dump while it finds a structure. See [Turn] for the parameters.
+    public static Turn turn(Leasehold client, Duration wait, Runnable onWait, Consumer<LeaseException> onLack) {
+        RemoteLock lock = client.lock(ReservedNames.LIBRARY_PREFIX + "restore");
+        return new Turn(lock, lock::isHeldByCurrentThread, wait, onWait, onLack);
     }
 
     /// The options that a structure stores, and that [StructureInfo] does not tell.

@@ -43,13 +43,11 @@ final class DumpCommands {
             @Option(names = "--force", description = "replaces the file if it exists, unless the new dump is incomplete") boolean replaces)
             throws IOException, InterruptedException {
         Preconditions.checkArgument(!file.toString().equals("-"), "give a file; for a pipe, write /dev/stdout");
-        Preconditions.checkArgument(replaces || !Files.isRegularFile(file) || Files.size(file) == 0,
-                "%s exists; add --force to replace it", file);
         Progress progress = new Progress(io::note, System::nanoTime);
         List<String> wanted = Objects.requireNonNullElse(names, List.of());
         if (directories == null) {
             return io.run(client -> write(io, new ClientSource(new Contents.Job(client, InstantSource.system(), progress), wanted), file,
-                    progress, Map::of));
+                    replaces, progress, Map::of));
         }
         Preconditions.checkArgument(!io.namesNodes(), "give either --data, or --node or --conf");
         Path folder = (Files.isRegularFile(file) ? file.toRealPath() : file.toAbsolutePath()).resolveSibling("").toRealPath();
@@ -57,13 +55,13 @@ final class DumpCommands {
             Preconditions.checkArgument(!folder.startsWith(directory.toRealPath()), "%s lies in the data directory; put it outside", file);
         }
         DirectorySource source = new DirectorySource(directories.stream().distinct().toList(), wanted, progress);
-        return write(io, source, file, progress, () -> Map.of("asOf", source.asOf().toString())).code;
+        return write(io, source, file, replaces, progress, () -> Map.of("asOf", source.asOf().toString())).code;
     }
 
-    private static ExitStatus write(Client io, Dumper.Source source, Path file, Progress progress, Supplier<Map<String, String>> more)
-            throws IOException {
+    private static ExitStatus write(Client io, Dumper.Source source, Path file, boolean replaces, Progress progress,
+            Supplier<Map<String, String>> more) throws IOException {
         boolean isOutput = Files.exists(file) && Files.exists(STANDARD_OUTPUT) && Files.isSameFile(file, STANDARD_OUTPUT);
-        Path written = new Dumper(source, progress).write(file);
+        Path written = new Dumper(source, progress).write(file, replaces);
         if (isOutput) {
             // A summary in JSON would damage the dump.
             io.note(progress.summary());

@@ -1,6 +1,7 @@
 package io.leasehold.tools.dump;
 
 import com.google.common.base.Preconditions;
+import com.google.common.collect.Lists;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.OutcomeUnknownException;
@@ -9,14 +10,17 @@ import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.StructureInfo;
 import io.leasehold.structures.internal.backup.BackupClient;
 import io.leasehold.structures.internal.backup.Spool;
+import io.leasehold.structures.internal.backup.Turn;
 import io.leasehold.structures.internal.replicated.protocol.Place;
 import io.leasehold.structures.internal.replicated.protocol.Structure;
 import io.leasehold.tools.types.Contents;
 import io.leasehold.tools.types.Item;
+import io.leasehold.tools.types.Progress;
 import io.leasehold.tools.types.Types;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -34,30 +38,58 @@ public final class ClientSource implements Dumper.Source {
     private static final Duration LEADER_TIMEOUT = Duration.ofSeconds(10);
     private static final String UNREACHABLE = "unreachable";
 
-    private final Contents.Job job;
     private final Leasehold client;
+    private final InstantSource hostClock;
+    private final Progress progress;
     private final List<String> names;
+    private final Turn turn;
+    private boolean isBesideRestore;
 
     /// @param names empty for all
     public ClientSource(Contents.Job job, List<String> names) {
-        this.job = job;
         this.names = names;
         client = job.client();
+        hostClock = job.clock();
+        progress = job.progress();
+        // A principal that may only read gets no turn, and copies what all clients see.
+        turn = Backups.turn(client, Contents.LOAD_TIMEOUT, () -> progress.warn("waits for a restore, or for another dump"), _ -> { });
     }
 
     @Override
-    public void writeTo(Consumer<Item> out, Path scratch) throws IOException {
-        List<StructureInfo> found = names.isEmpty() ? all(out) : names.stream().distinct().flatMap(name -> named(name, out)).toList();
-        found.stream().filter(info -> info.type().equals(UNREACHABLE))
-                .forEach(info -> out.accept(Item.Gap.of(info.name(), "'" + info.name() + "'", "its node does not respond")));
-        List<Item.Structure> structures = found.stream().flatMap(info -> Types.of(info).stream()).distinct().toList();
-        List<String> replicated = structures.stream().filter(one -> one.replicas() > 0).map(Item.Structure::name).toList();
-        if (!replicated.isEmpty()) {
-            try (Spool spool = new Spool(scratch)) {
-                copy(replicated, spool, out);
-            }
+    public void writeTo(Consumer<Item> target, Path scratch) throws IOException {
+        AtomicBoolean hasDate = new AtomicBoolean();
+        Consumer<Item> out = target.andThen(item -> hasDate.compareAndSet(false, item.isDated()));
+        List<Item.Structure> structures;
+        List<Structure> replicated;
+        try (turn) {
+            awaitRestore(out);
+            List<StructureInfo> found = names.isEmpty() ? all(out) : names.stream().distinct().flatMap(name -> named(name, out)).toList();
+            found.stream().filter(info -> info.type().equals(UNREACHABLE))
+                    .forEach(info -> out.accept(Item.Gap.of(info.name(), "'" + info.name() + "'", "its node does not respond")));
+            structures = found.stream().flatMap(info -> Types.of(info).stream()).distinct().toList();
+            replicated = find(structures.stream().filter(one -> one.replicas() > 0).toList(), out);
         }
-        structures.stream().filter(one -> one.replicas() == 0).forEach(structure -> scan(structure, out));
+        AgreedClock clock = AgreedClock.forDump(client, hostClock, progress);
+        // Opening a name must not bring back what another client has destroyed.
+        try (Leasehold reader = client.existingOnly()) {
+            Contents.Job job = new Contents.Job(reader, clock, progress);
+            if (!replicated.isEmpty()) {
+                try (Spool spool = new Spool(scratch)) {
+                    copy(job, replicated, spool, out);
+                }
+            }
+            structures.stream().filter(one -> one.replicas() == 0).forEach(structure -> scan(job, structure, out));
+        }
+        clock.dispute().filter(_ -> hasDate.get())
+                .ifPresent(why -> out.accept(Item.Gap.of("", "perhaps the right times of what expires or is delayed", why)));
+    }
+
+    /// Takes the turn, since what a restore is filling would pass for whole. One that does not end must not keep a backup from being made.
+    private void awaitRestore(Consumer<Item> out) {
+        if (!isBesideRestore && !turn.take()) {
+            isBesideRestore = true;
+            out.accept(Item.Gap.of("", "perhaps parts of structures", "a restore is running"));
+        }
     }
 
     private List<StructureInfo> all(Consumer<Item> out) {
@@ -67,7 +99,7 @@ public final class ClientSource implements Dumper.Source {
         } catch (UnsupportedOperationException e) {
             throw new IllegalArgumentException(e.getMessage() + "; name the structures after the file", e);
         }
-        all.stream().filter(info -> info.type().equals("other")).forEach(info -> job.progress().warn("leaves out '" + info.name()
+        all.stream().filter(info -> info.type().equals("other")).forEach(info -> progress.warn("leaves out '" + info.name()
                 + "', which is no structure; if it is part of a cluster's, give all nodes of the cluster"));
         Set<List<Object>> own = all.stream().filter(info -> info.replicas() == 0 && !Backups.isOfCluster(info))
                 .map(ClientSource::keyOf).collect(Collectors.toSet());
@@ -101,32 +133,46 @@ public final class ClientSource implements Dumper.Source {
         return info;
     }
 
-    private void copy(List<String> replicated, Spool spool, Consumer<Item> out) throws IOException {
+    private List<Structure> find(List<Item.Structure> replicated, Consumer<Item> out) {
+        List<Structure> found = replicated.isEmpty() ? List.of()
+                : Backups.of(client, LEADER_TIMEOUT).find(Lists.transform(replicated, Item.Structure::name));
+        Set<String> existing = found.stream().map(one -> one.spec().name()).collect(Collectors.toSet());
+        replicated.stream().filter(one -> !existing.contains(one.name())).forEach(one -> leaveOut(one, out));
+        return found;
+    }
+
+    private void copy(Contents.Job job, List<Structure> structures, Spool spool, Consumer<Item> out) throws IOException {
         BackupClient cluster = Backups.of(client, LEADER_TIMEOUT);
-        List<Structure> structures = cluster.find(replicated);
         Map<Integer, List<Integer>> slots = structures.stream().flatMap(structure -> structure.places().stream())
                 .collect(Collectors.groupingBy(Place::group, TreeMap::new, Collectors.mapping(Place::slot, Collectors.toList())));
         Set<Integer> old = new HashSet<>();
         for (Map.Entry<Integer, List<Integer>> group : slots.entrySet()) {
-            if (!cluster.export(group.getKey(), group.getValue(), spool, job.clock(), job.progress()::tick)) {
+            if (!cluster.export(group.getKey(), group.getValue(), spool, job.clock(), progress::tick)) {
                 old.add(group.getKey());
-                job.progress().warn("a member of 0.2.0 leads group " + group.getKey() + ", so its structures are not of one moment");
+                progress.warn("a member of 0.2.0 leads group " + group.getKey() + ", so its structures are not of one moment");
             }
         }
         for (Structure structure : structures) {
             if (structure.places().stream().map(Place::group).anyMatch(old::contains)) {
-                scan(Types.of(structure).orElseThrow(), out);
+                scan(job, Types.of(structure).orElseThrow(), out);
+            } else if (structure.places().stream().anyMatch(spool::isDestroyed)) {
+                try (turn) {
+                    leaveOut(Types.of(structure).orElseThrow(), out);
+                }
             } else {
-                new SpooledItems(spool, job.progress(), out).write(structure);
+                new SpooledItems(spool, progress, out).write(structure);
             }
         }
     }
 
     /// A structure of which nothing was read stays out of the dump, or a restore would create it empty.
-    private void scan(Item.Structure structure, Consumer<Item> out) {
+    private void scan(Contents.Job job, Item.Structure structure, Consumer<Item> out) {
         AtomicBoolean hasBegun = new AtomicBoolean();
-        try {
+        try (turn) {
+            awaitRestore(out);
             structure.contents().dump(job, structure, item -> {
+                // From here on, the handle notices a restore.
+                turn.close();
                 if (!hasBegun.getAndSet(true) && !(item instanceof Item.Gap)) {
                     out.accept(structure);
                 }
@@ -135,8 +181,24 @@ public final class ClientSource implements Dumper.Source {
             if (!hasBegun.get()) {
                 out.accept(structure);
             }
-        } catch (NodeUnavailableException | OutcomeUnknownException e) {
-            out.accept(Item.Gap.of(structure.name(), (hasBegun.get() ? "part of the " : "the ") + structure, e.getMessage()));
+        } catch (NodeUnavailableException | OutcomeUnknownException | NoSuchNameException e) {
+            if (e instanceof NoSuchNameException && !hasBegun.get()) {
+                try (turn) {
+                    leaveOut(structure, out);
+                }
+            } else {
+                out.accept(Item.Gap.of(structure.name(), (hasBegun.get() ? "part of the " : "the ") + structure, e.getMessage()));
+            }
+        }
+    }
+
+    /// The dump is whole without a structure that was destroyed, unless that was asked for or has been replaced. It takes the turn.
+    private void leaveOut(Item.Structure structure, Consumer<Item> out) {
+        awaitRestore(out);
+        if (names.isEmpty() && client.describe(structure.name()).flatMap(Types::of).isEmpty()) {
+            progress.warn("leaves out the " + structure + ", which was destroyed");
+        } else {
+            out.accept(Item.Gap.of(structure.name(), "the " + structure, "it was destroyed or replaced meanwhile"));
         }
     }
 }

@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -59,11 +60,13 @@ public final class DumpReader {
         new DumpReader(source, true).readAll(items);
     }
 
-    /// Checks a whole dump as [#read] does, and returns its structures and gaps. A damaged length costs it no memory.
+    /// Checks a whole dump as [#read] does, and returns its structures, its gaps and its first entry that expires, whose bytes are not
+    /// valid. A damaged length costs it no memory.
     public static List<Item> verify(InputStream source) throws IOException {
         List<Item> outline = new ArrayList<>();
+        AtomicBoolean hasDate = new AtomicBoolean();
         new DumpReader(source, false).readAll(item -> {
-            if (item instanceof Item.Structure || item instanceof Item.Gap) {
+            if (item instanceof Item.Structure || item instanceof Item.Gap || (item.isDated() && !hasDate.getAndSet(true))) {
                 outline.add(item);
             }
         });

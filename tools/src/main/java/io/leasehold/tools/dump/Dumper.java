@@ -1,17 +1,25 @@
 package io.leasehold.tools.dump;
 
+import com.google.common.base.Preconditions;
 import io.leasehold.tools.types.Item;
 import io.leasehold.tools.types.Progress;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
+import java.nio.channels.FileLock;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.Arrays;
+import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /// Writes the file of a dump.
 public final class Dumper {
@@ -32,7 +40,15 @@ public final class Dumper {
     /// A file appears only when it is finished and synced, and only its owner may read it. A pipe or a device is written directly.
     ///
     /// @return where the dump is. One with gaps goes beside an earlier file, which may have the last copy of what is missing.
+    /// @throws IOException also if something else has written the file meanwhile, which then stays
     public Path write(Path file) throws IOException {
+        return write(file, true);
+    }
+
+    /// As [#write(Path)].
+    ///
+    /// @throws IllegalArgumentException if the file has content, and it is not to replace that
+    public Path write(Path file, boolean replaces) throws IOException {
         if (Files.exists(file) && !Files.isRegularFile(file)) {
             try (OutputStream out = Files.newOutputStream(file, StandardOpenOption.WRITE)) {
                 write(out, Path.of(System.getProperty("java.io.tmpdir")));
@@ -41,15 +57,18 @@ public final class Dumper {
         }
         Path target = Files.exists(file) ? file.toRealPath() : file.toAbsolutePath();
         Path directory = Objects.requireNonNull(target.getParent()).toRealPath();
+        List<Object> earlier = versionOf(target);
+        Preconditions.checkArgument(replaces || earlier.isEmpty(), "%s exists; add --force to replace it", file);
         Path draft = Files.createTempFile(directory, ".dump", ".partial");
         draft.toFile().deleteOnExit();
         try (FileChannel channel = FileChannel.open(draft, StandardOpenOption.WRITE)) {
             write(Channels.newOutputStream(channel), directory);
             channel.force(true);
-            if (!progress.gaps().isEmpty() && Files.exists(target) && Files.size(target) > 0) {
+            if (!progress.gaps().isEmpty() && !versionOf(target).isEmpty()) {
                 target = directory.resolve(target.getFileName() + ".incomplete");
+                earlier = versionOf(target);
             }
-            Files.move(draft, target, StandardCopyOption.ATOMIC_MOVE);
+            replace(target, earlier, draft);
         } finally {
             Files.deleteIfExists(draft);
         }
@@ -60,6 +79,45 @@ public final class Dumper {
             throw new IOException(target + " is written, but may not survive a power cut, since its directory cannot be synced: " + e, e);
         }
         return target;
+    }
+
+    /// What tells a file from a later one of its name; nothing if it is missing or empty.
+    private static List<Object> versionOf(Path file) throws IOException {
+        try {
+            BasicFileAttributes found = Files.readAttributes(file, BasicFileAttributes.class);
+            return found.size() == 0 ? List.of() : Arrays.asList(found.fileKey(), found.lastModifiedTime(), found.size());
+        } catch (NoSuchFileException _) {
+            return List.of();
+        }
+    }
+
+    /// A rename replaces whatever is there. So a link takes a free name, and those that find it taken lock the file to compare it.
+    private static synchronized void replace(Path target, List<Object> expected, Path draft) throws IOException {
+        try {
+            Files.createLink(target, draft);
+            Files.delete(draft);
+            return;
+        } catch (FileSystemException | UnsupportedOperationException _) {
+            // The name is taken, or the file system has no links.
+        }
+        try (FileChannel old = Files.isWritable(target) ? FileChannel.open(target, StandardOpenOption.WRITE) : null) {
+            lock(old);
+            List<Object> found = versionOf(target);
+            if (!found.isEmpty() && !found.equals(expected)) {
+                throw new IOException("something else has written " + target + " meanwhile; that stays, and this dump is discarded");
+            }
+            Files.move(draft, target, StandardCopyOption.ATOMIC_MOVE);
+        }
+    }
+
+    private static void lock(@Nullable FileChannel file) {
+        try {
+            if (file != null) {
+                FileLock _ = file.lock();
+            }
+        } catch (IOException _) {
+            // Where the file system has no locks, the comparison misses only a dump that ends in the same instant.
+        }
     }
 
     private void write(OutputStream target, Path scratch) throws IOException {

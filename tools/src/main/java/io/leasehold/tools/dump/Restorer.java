@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.base.Preconditions;
 import com.google.common.collect.FluentIterable;
+import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.Session;
 import io.leasehold.structures.Backups;
@@ -12,6 +13,7 @@ import io.leasehold.structures.Members;
 import io.leasehold.structures.RemoteArena;
 import io.leasehold.structures.StructureInfo;
 import io.leasehold.structures.StructureInfo.Kind;
+import io.leasehold.structures.internal.backup.Turn;
 import io.leasehold.tools.types.Contents;
 import io.leasehold.tools.types.Item;
 import io.leasehold.tools.types.Progress;
@@ -41,24 +43,29 @@ public final class Restorer {
     private static final int REPLICATED_NAME_BYTES_MAX = 200;
 
     private final Leasehold client;
-    private final InstantSource clock;
+    private final InstantSource hostClock;
     private final Progress progress;
     private final Optional<Integer> replicas;
     private final boolean replaces;
+    private final Turn turn;
     private final List<Item> batch = new ArrayList<>();
     private final Set<Item.Structure> ofArenas = new HashSet<>();
+    /// The names that were of volatile structures, and are of replicated ones now.
+    private final Set<String> madeDurable = new HashSet<>();
     private long batchBytes;
     private Item.@Nullable Structure current;
     private Contents.@Nullable Target target;
 
     /// @param replicas for all structures; empty for as many as each had
     /// @param replaces whether to destroy a structure that has the name of one in the dump
-    public Restorer(Leasehold client, InstantSource clock, Progress progress, Optional<Integer> replicas, boolean replaces) {
+    public Restorer(Leasehold client, InstantSource hostClock, Progress progress, Optional<Integer> replicas, boolean replaces) {
         this.client = client;
-        this.clock = clock;
+        this.hostClock = hostClock;
         this.progress = progress;
         this.replicas = replicas;
         this.replaces = replaces;
+        turn = Backups.turn(client, Contents.LOAD_TIMEOUT, () -> progress.warn("waits for another restore, or for a dump"),
+                e -> progress.warn("make sure that no other restore runs meanwhile: " + e.getMessage()));
     }
 
     /// Restores a file. It reads that twice, so it first copies a pipe to a temporary file.
@@ -79,7 +86,7 @@ public final class Restorer {
 
     /// Both passes use one descriptor, so a newer dump that takes the name meanwhile does no harm.
     private void read(Path file, Path shown) throws IOException {
-        try (FileChannel channel = FileChannel.open(file)) {
+        try (FileChannel channel = FileChannel.open(file); turn) {
             List<Item> outline;
             try {
                 outline = DumpReader.verify(Channels.newInputStream(channel));
@@ -88,10 +95,17 @@ public final class Restorer {
             }
             List<Item.Structure> structures = FluentIterable.from(outline).filter(Item.Structure.class).toList();
             findArenas(structures);
+            // A look-up waits for a cluster that is still forming, which the list of members does not.
+            structures.stream().findFirst().ifPresent(this::rivalOf);
+            Preconditions.checkState(turn.take(), "another restore is still running, and nothing has changed");
+            AgreedClock clock = AgreedClock.forRestore(client, hostClock, progress);
+            Preconditions.checkState(clock.dispute().isEmpty() || outline.stream().noneMatch(Item::isDated), "it is unknown what has"
+                    + " expired or is due, and nothing has changed; set the wrong clock right, because %s", clock.dispute().orElse(""));
             check(structures, FluentIterable.from(outline).filter(Item.Gap.class).transform(Item.Gap::name).toSet());
             try {
-                DumpReader.read(Channels.newInputStream(channel.position(0)), this::take);
+                DumpReader.read(Channels.newInputStream(channel.position(0)), item -> take(item, clock));
                 finishTarget();
+                requireNoVolatileTwin();
             } catch (IOException | RuntimeException e) {
                 if (target == null && !replaces && e instanceof RuntimeException unchanged) {
                     throw unchanged;
@@ -115,8 +129,6 @@ public final class Restorer {
     }
 
     private void check(List<Item.Structure> structures, Set<String> incomplete) {
-        // A look-up waits for a cluster that is still forming, which the list of members does not.
-        structures.stream().findFirst().ifPresent(this::rivalOf);
         long durable = !client.session().isDurable() ? 0
                 : client.members().list().stream().filter(member -> member.state() == Members.State.ACTIVE).count();
         for (Item.Structure structure : structures) {
@@ -160,18 +172,14 @@ public final class Restorer {
                 && (found.replicas() > 0 || (found.kind() == Kind.MEMORY) == isMemory(structure)));
     }
 
-    private void take(Item item) {
+    private void take(Item item, InstantSource clock) {
         progress.count(item);
         if (item instanceof Item.Gap) {
             return;
         }
         if (item instanceof Item.Structure structure) {
             finishTarget();
-            current = structure;
-            if (replaces) {
-                rivalOf(structure).ifPresent(this::destroy);
-            }
-            target = structure.contents().restore(new Contents.Job(client, clock, progress), structure, replicasOf(structure));
+            begin(structure, clock);
             return;
         }
         batch.add(item);
@@ -181,13 +189,44 @@ public final class Restorer {
         }
     }
 
+    /// Opening shares a structure that exists, so two restores would both fill it. Afterwards the turn may lapse without harm: another
+    /// restore then refuses the structure or destroys it, which the handle notices.
+    private void begin(Item.Structure structure, InstantSource clock) {
+        current = structure;
+        Preconditions.checkState(turn.take(), "another restore has begun meanwhile");
+        if (replaces || turn.hasGaps()) {
+            rivalOf(structure).ifPresent(rival -> {
+                Preconditions.checkState(replaces, "'%s' exists by now", structure.name());
+                if (rival.replicas() == 0 && replicasOf(structure) > 0) {
+                    madeDurable.add(structure.name());
+                }
+                destroy(rival);
+            });
+        }
+        target = structure.contents().restore(new Contents.Job(client, clock, progress), structure, replicasOf(structure));
+        Preconditions.checkState(!turn.isLost(), "it was paused or cut off, and another restore may have begun meanwhile");
+    }
+
+    /// A handle with `recreateIfLost` may have found the name free just before the replicated structure took it.
+    private void requireNoVolatileTwin() {
+        List<StructureInfo> twins = madeDurable.isEmpty() ? List.of() : client.list().stream()
+                .filter(found -> found.replicas() == 0 && found.kind() != Kind.LOCK && found.kind() != Kind.MEMORY)
+                .filter(found -> madeDurable.contains(found.name())).toList();
+        Preconditions.checkState(twins.isEmpty(), "running clients have created %s again without replicas; stop them, and destroy both"
+                + " structures of each name", twins);
+    }
+
     /// Destroying a whole arena would also free those of its parts that this restore has made already.
     private void destroy(StructureInfo rival) {
-        if (rival.kind() == Kind.MEMORY && rival.replicas() == 0) {
-            Session home = Backups.isOfCluster(rival) ? Backups.widestSession(client) : client.session();
-            home.successor(Contents.LOAD_TIMEOUT).freeNamed(rival.name());
-        } else {
-            client.destroy(rival);
+        try {
+            if (rival.kind() == Kind.MEMORY && rival.replicas() == 0) {
+                Session home = Backups.isOfCluster(rival) ? Backups.widestSession(client) : client.session();
+                home.successor(Contents.LOAD_TIMEOUT).freeNamed(rival.name());
+            } else {
+                client.destroy(rival);
+            }
+        } catch (NoSuchNameException _) {
+            // Another client was faster.
         }
     }
 

@@ -11,6 +11,12 @@ import org.jspecify.annotations.Nullable;
 /// A record of a dump. Entries and bytes belong to the last [Structure] before it.
 @SuppressWarnings("ArrayRecordComponent") // The bytes are not copied, and no code compares items.
 public sealed interface Item {
+    /// Whether it has a date, or begins pieces that may.
+    default boolean isDated() {
+        return (this instanceof Entry entry && entry.expiryMillis() != 0)
+                || (this instanceof Structure structure && structure.contents() instanceof WorkQueueContents);
+    }
+
     /// Begins a structure; the components are those of [StructureInfo].
     ///
     /// @param options what else it stores of the options that it was created with

@@ -8,6 +8,7 @@ import io.leasehold.lease.NamedMemory;
 import io.leasehold.lease.Session;
 import io.leasehold.structures.Backups;
 import io.leasehold.structures.Leasehold;
+import io.leasehold.structures.MemoryBuilder;
 import io.leasehold.structures.ReplicatedMemory;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
@@ -27,11 +28,16 @@ final class Pieces {
     private final @Nullable NamedMemory plain;
     private final @Nullable ReplicatedMemory replicated;
 
-    /// Opens the memory, or creates it.
-    Pieces(Leasehold client, Item.Structure memory, int replicas) {
+    Pieces(Leasehold client, Item.Structure memory, int replicas, boolean creates) {
         session = (memory.options().containsKey(OF_CLUSTER) ? Backups.widestSession(client) : client.session()).successor(TERM);
-        plain = replicas == 0 ? session.openOrCreate(memory.name(), memory.capacity()) : null;
-        replicated = replicas == 0 ? null : client.memory(memory.name(), memory.capacity()).replicas(replicas).open();
+        if (replicas == 0) {
+            plain = creates ? session.openOrCreate(memory.name(), memory.capacity()) : session.open(memory.name());
+            replicated = null;
+        } else {
+            MemoryBuilder builder = client.memory(memory.name(), memory.capacity());
+            plain = null;
+            replicated = (creates ? builder.replicas(replicas) : builder).open();
+        }
     }
 
     private Lease lease(long offset, int length, AccessRight right) {

@@ -1,0 +1,179 @@
+package io.leasehold.tools;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.leasehold.lease.MemoryNode;
+import io.leasehold.lease.NodeOptions;
+import io.leasehold.lease.OutcomeUnknownException;
+import io.leasehold.structures.Codec;
+import io.leasehold.structures.Job;
+import io.leasehold.structures.Leasehold;
+import io.leasehold.structures.StructureInfo;
+import io.leasehold.testkit.Await;
+import io.leasehold.tools.dump.ClientSource;
+import io.leasehold.tools.dump.Dumper;
+import io.leasehold.tools.dump.Restorer;
+import io.leasehold.tools.types.Contents;
+import io.leasehold.tools.types.Progress;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// `dump` and `restore` beside other commands, at a real node.
+@Timeout(180)
+final class OverlappingDumpsTest {
+    private static final Duration LONG = Duration.ofSeconds(60);
+    private static final List<Integer> ELEMENTS = IntStream.range(0, 3000).boxed().toList();
+
+    @AutoClose
+    private final MemoryNode node = MemoryNode.start(NodeOptions.ofMemory(64 << 20));
+    @AutoClose
+    private final Leasehold client = Leasehold.connect(node.address().toString());
+    @AutoClose
+    private final Leasehold other = Leasehold.connect(node.address().toString());
+    @AutoClose("shutdownNow")
+    private final ExecutorService threads = Executors.newCachedThreadPool();
+    private final Shell shell = new Shell(node.address());
+    private final List<String> notes = new CopyOnWriteArrayList<>();
+
+    @TempDir
+    Path directory;
+
+    /// Runs `meanwhile` once, when a command has come so far.
+    private static Progress after(String count, Runnable meanwhile) {
+        AtomicLong nanos = new AtomicLong();
+        AtomicBoolean hasRun = new AtomicBoolean();
+        return new Progress(line -> {
+            if (line.startsWith(count) && !hasRun.getAndSet(true)) {
+                meanwhile.run();
+            }
+        }, () -> nanos.addAndGet(LONG.toNanos()));
+    }
+
+    private static Path restore(Leasehold at, Progress progress, boolean replaces, Path file) throws IOException {
+        new Restorer(at, InstantSource.system(), progress, Optional.empty(), replaces).read(file);
+        return file;
+    }
+
+    private static Path dump(Leasehold at, Progress progress, Path file, String... names) throws IOException {
+        return new Dumper(new ClientSource(new Contents.Job(at, InstantSource.system(), progress), List.of(names)), progress).write(file);
+    }
+
+    private Path dumpedQueue() {
+        client.queue("q", Codec.INT).open().addAll(ELEMENTS);
+        shell.ok("dump", directory.resolve("queue"));
+        return directory.resolve("queue");
+    }
+
+    /// Starts a second command, and returns when that has ended or says that it waits.
+    private void begin(List<Future<Path>> started, Callable<Path> command) {
+        started.add(threads.submit(command));
+        Await.until(LONG, "it ends or waits", () -> started.getLast().isDone() || notes.toString().contains("waits for"));
+    }
+
+    @Test
+    void ofTwoRestoresAtOnceTheSecondFindsTheNamesTaken() throws IOException {
+        Path file = dumpedQueue();
+        client.destroyQueue("q");
+        List<Future<Path>> second = new ArrayList<>();
+
+        restore(client, after("1 structures", () -> begin(second, () -> restore(other, new Progress(notes::add, () -> 0), false, file))),
+                false, file);
+
+        assertThat(List.copyOf(client.queue("q", Codec.INT).open())).hasSameSizeAs(ELEMENTS).isEqualTo(ELEMENTS);
+        assertThat(second.getFirst()).failsWithin(LONG).withThrowableThat().withMessageContaining("'q' exists");
+        assertThat(client.list()).map(StructureInfo::name).containsExactly("q");
+    }
+
+    @Test
+    void aRestoreThatHasLostItsTurnAddsNothingToWhatAnotherHasRestored() {
+        Path file = dumpedQueue();
+        client.destroyQueue("q");
+
+        assertThatThrownBy(() -> restore(client, after("1 structures", () -> {
+            other.describe("leasehold/restore").ifPresent(other::destroy);
+            shell.ok("restore", file);
+            Await.until(LONG, "it notices", () -> !client.lock("leasehold/restore").isHeldByCurrentThread());
+        }), false, file)).hasMessageContaining("'q' exists");
+
+        assertThat(List.copyOf(client.queue("q", Codec.INT).open())).isEqualTo(ELEMENTS);
+    }
+
+    @Test
+    void aRestoreFailsIfWhatItFillsIsDestroyed() {
+        Path file = dumpedQueue();
+
+        assertThatThrownBy(() -> restore(client, after("1 structures with 2,000", () -> shell.ok("destroy", "q")), true, file))
+                .isInstanceOf(OutcomeUnknownException.class).hasMessageContaining("repeat it with --replace");
+        assertThat(client.list()).isEmpty();
+    }
+
+    @Test
+    void aDumpWaitsForARestore() throws Exception {
+        Path file = dumpedQueue();
+        List<Future<Path>> dumped = new ArrayList<>();
+
+        restore(client, after("1 structures with 2,000",
+                () -> begin(dumped, () -> dump(other, new Progress(notes::add, () -> 0), directory.resolve("copy")))), true, file);
+
+        assertThat(Files.mismatch(dumped.getFirst().get(), file)).isEqualTo(-1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aDumpBringsNothingBackThatIsDestroyedMeanwhile(boolean namesThem) throws IOException {
+        client.counter("a").open().set(1);
+        client.counter("counter").open().set(1);
+        client.map("map", Codec.INT, Codec.INT).open().put(1, 1);
+        client.session().openOrCreate("memory", 8);
+        Progress progress =
+                after("1 structures", () -> Stream.of("counter", "map", "memory").forEach(name -> shell.ok("destroy", name)));
+
+        dump(client, progress, directory.resolve("dump"), namesThem ? new String[] {"a", "counter", "map", "memory"} : new String[0]);
+
+        assertThat(client.list()).map(StructureInfo::name).containsExactly("a");
+        assertThat(progress.structures()).isOne();
+        assertThat(progress.gaps()).hasSize(namesThem ? 3 : 0);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"absent", "", "earlier"})
+    void ofTwoDumpsToOneFileTheSlowerFails(String before) throws IOException {
+        Path file = directory.resolve("dump");
+        if (!before.equals("absent")) {
+            Files.writeString(file, before);
+        }
+        client.counter("a").open().set(1);
+        client.counter("b").open().set(2);
+        Progress overtaken = after("1 structures", () -> shell.ok("dump", "--force", file, "b"));
+
+        assertThatIOException().isThrownBy(() -> dump(client, overtaken, file, "a")).withMessageContaining("meanwhile");
+
+        client.list().forEach(client::destroy);
+        shell.ok("restore", file);
+        assertThat(client.list()).map(StructureInfo::name).containsExactly("b");
+        assertThat(directory.toFile().list()).containsExactly("dump");
+    }
+}
