@@ -52,7 +52,7 @@ record Exports(Guard guard, Executor threads) {
         return CompletableFuture.runAsync(() -> check(export), threads).thenCompose(_ -> proposer.propose(barrier, null, 0))
                 .thenApplyAsync(response -> switch (response.answer()) {
                     case Answer.NotLeader _, Answer.Unsure _ -> response;
-                    default -> new Response(0, new Answer.Value(proposer.replica().begin(export) ? 1 : 0));
+                    default -> new Response(response.timeMicros(), new Answer.Value(proposer.replica().begin(export) ? 1 : 0));
                 }, threads);
     }
 

@@ -111,7 +111,7 @@ public final class ReplicationNode implements DurableNode {
 
         @Override
         public Findings read(List<Path> directories, Predicate<Spec> isWanted, Spool spool) throws IOException {
-            return new StoppedMembers(isWanted, spool, SystemSources.PACING).read(directories);
+            return new StoppedMembers(isWanted, spool, SystemSources.PACING, InstantSource.system()).read(directories);
         }
     }
 

@@ -1,5 +1,6 @@
 package io.leasehold.replication;
 
+import com.google.common.collect.Comparators;
 import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.Session;
@@ -24,8 +25,11 @@ import io.leasehold.structures.internal.replicated.protocol.Structure;
 import io.leasehold.structures.internal.retry.Pacing;
 import java.io.IOException;
 import java.io.Serial;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -45,6 +49,8 @@ import java.util.stream.Stream;
 final class StoppedMembers {
     private static final long MEBIBYTE = 1 << 20;
     private static final long SPARE_BYTES = 64 * MEBIBYTE;
+    /// A log that is ahead of the clocks by less counts as right.
+    private static final Duration TOLERANCE = Duration.ofMinutes(1);
     /// As in an election.
     private static final Comparator<StoredGroup> BY_RECENCY =
             Comparator.comparing(StoredGroup::last).thenComparing(group -> group.flaw().isEmpty());
@@ -52,9 +58,12 @@ final class StoppedMembers {
     private final Predicate<Spec> isWanted;
     private final Spool spool;
     private final Pacing pacing;
+    private final InstantSource wallClock;
     private final Catalogue catalogue = new Catalogue();
     private final Map<String, Structure> structures = new TreeMap<>();
     private final List<Salvage.Age> ages = new ArrayList<>();
+    /// When any of the members has last written a file, by its own clock.
+    private Instant written = Instant.EPOCH;
 
     /// The node is too small for the group.
     private static final class Outgrown extends RuntimeException {
@@ -62,10 +71,11 @@ final class StoppedMembers {
         private static final long serialVersionUID = 1;
     }
 
-    StoppedMembers(Predicate<Spec> isWanted, Spool spool, Pacing pacing) {
+    StoppedMembers(Predicate<Spec> isWanted, Spool spool, Pacing pacing, InstantSource wallClock) {
         this.isWanted = isWanted;
         this.spool = spool;
         this.pacing = pacing;
+        this.wallClock = wallClock;
     }
 
     Salvage.Findings read(List<Path> directories) throws IOException {
@@ -80,11 +90,20 @@ final class StoppedMembers {
                 }
                 for (int group : GroupFiles.groups(data.root(), data.identity())) {
                     newest.merge(group, new StoredGroup(data, group), BinaryOperator.maxBy(BY_RECENCY));
+                    noteWrites(GroupFiles.of(data.root(), group));
                 }
             }
             return read(newest, objects);
         } finally {
             opened.forEach(DataDirectory::close);
+        }
+    }
+
+    private void noteWrites(Path directory) throws IOException {
+        try (Stream<Path> files = Files.exists(directory) ? Files.walk(directory) : Stream.of()) {
+            for (Path file : files.filter(Files::isRegularFile).toList()) {
+                written = Comparators.max(written, Files.getLastModifiedTime(file).toInstant());
+            }
         }
     }
 
@@ -146,10 +165,7 @@ final class StoppedMembers {
                     .forEach(slot -> adoptIfUnlisted(new Place(group, slot), Objects.requireNonNull(contents.find(slot)).spec()));
             Image image = machine.export(places().filter(place -> place.group() == group).map(Place::slot).toList());
             try {
-                spool.add(group, out -> {
-                    image.writeTo(out);
-                    return time;
-                });
+                spool.add(group, time, machine.timeMicros(), image::writeTo);
             } finally {
                 image.release();
             }
@@ -183,8 +199,18 @@ final class StoppedMembers {
                 }
             }
         });
-        Instant time = Instant.EPOCH.plus(machine.timeMicros(), ChronoUnit.MICROS);
-        ages.add(new Salvage.Age(group, stored.node(), stored.last().getIndex(), time));
-        return time;
+        ages.add(ageOf(group, stored, Instant.EPOCH.plus(machine.timeMicros(), ChronoUnit.MICROS)));
+        return ages.getLast().time();
+    }
+
+    /// A log stays ahead after a wrong date. Files that are older than their last entry may as well come from a clock that was behind, and
+    /// their time would then expire everything. So it counts only if this host's clock, too, says that the log lies in the future.
+    private Salvage.Age ageOf(int group, StoredGroup stored, Instant logged) {
+        boolean isAheadOfFiles = logged.isAfter(written.plus(TOLERANCE));
+        boolean isOutvoted = isAheadOfFiles && logged.isAfter(wallClock.instant().plus(TOLERANCE));
+        String doubt = isOutvoted ? "its log says " + logged + ", so if this host's date is wrong, set it right and dump again"
+                : "its files say " + written + ", so entries may expire and jobs come that much late";
+        return new Salvage.Age(group, stored.node(), stored.last().getIndex(), isOutvoted ? written : logged,
+                Optional.of(doubt).filter(_ -> isAheadOfFiles));
     }
 }

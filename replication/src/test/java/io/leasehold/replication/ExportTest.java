@@ -87,7 +87,7 @@ final class ExportTest {
                 Place place = structure.places().getFirst();
                 if (!spool.isDestroyed(place)) {
                     assertThat(spool.flawOf(place)).isEmpty();
-                    spool.read(place, structure.spec().kind(),
+                    spool.read(place, structure.spec(),
                             new Lines(found.computeIfAbsent(structure.spec().name(), _ -> new ArrayList<>())));
                 }
             }

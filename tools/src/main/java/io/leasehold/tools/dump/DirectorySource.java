@@ -61,6 +61,7 @@ public final class DirectorySource implements Dumper.Source {
         Instant time = age.time().truncatedTo(ChronoUnit.MILLIS);
         asOf = Comparators.max(asOf, time);
         progress.warn((age.group() == Place.CATALOGUE.group() ? "the catalogue" : "group " + age.group()) + " of node " + age.node()
-                + (time.equals(Instant.EPOCH) ? " has had no write" : " is as of " + time + ", entry " + age.index()));
+                + (time.equals(Instant.EPOCH) ? " has had no write" : " is as of " + time + ", entry " + age.index())
+                + age.doubt().map(why -> "; " + why).orElse(""));
     }
 }

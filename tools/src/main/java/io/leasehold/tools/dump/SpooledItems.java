@@ -24,7 +24,7 @@ record SpooledItems(Spool spool, Progress progress, Consumer<Item> out) implemen
             out.accept(header);
         }
         for (Place place : held) {
-            spool.read(place, structure.spec().kind(), this);
+            spool.read(place, structure.spec(), this);
         }
         for (Place place : places) {
             String what = (held.contains(place) ? "perhaps part of " : "")

@@ -21,7 +21,6 @@ import io.leasehold.structures.internal.type.HandleSettings;
 import io.leasehold.structures.internal.type.Replication;
 import java.io.IOException;
 import java.time.Duration;
-import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
@@ -66,14 +65,12 @@ public final class BackupClient {
                     return false;
                 }
                 try {
-                    spool.add(group, out -> {
-                        Instant moment = clock.instant();
+                    spool.add(group, clock.instant(), reply.response().timeMicros(), out -> {
                         if (answer instanceof Answer.Missing) {
                             slots.forEach(new ExportWriter(out)::endDestroyed);
                         } else {
                             fetch(reply.node(), group, export.id(), out.andThen(_ -> progress.accept("copying group " + group)));
                         }
-                        return moment;
                     });
                     return true;
                 } catch (NodeUnavailableException | OutcomeUnknownException e) {

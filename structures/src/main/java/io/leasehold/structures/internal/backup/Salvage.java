@@ -20,8 +20,9 @@ public interface Salvage {
 
     /// How far the log of a group reaches at the node that has most of it.
     ///
-    /// @param time of its last entry, by the clock of its leader; [Instant#EPOCH] if no entry has one
-    record Age(int group, int node, long index, Instant time) {
+    /// @param time of its last entry, from which its times to live count; [Instant#EPOCH] if no entry has one
+    /// @param doubt why that may be wrong
+    record Age(int group, int node, long index, Instant time, Optional<String> doubt) {
     }
 
     /// Puts the wanted structures into the spool, or notes there why it cannot.

@@ -7,6 +7,7 @@ import com.google.common.primitives.Longs;
 import io.leasehold.structures.internal.replicated.protocol.Place;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
 import io.leasehold.structures.internal.sorted.SortedEntries;
+import io.leasehold.structures.internal.work.Element;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.ByteArrayInputStream;
@@ -46,12 +47,16 @@ public final class Spool implements AutoCloseable {
     private final Set<Place> destroyed = new HashSet<>();
 
     /// Where the records of a place begin, and when they were captured.
-    private record Copy(long position, Instant moment) {
+    private record Copy(long position, Instant moment, long logMicros) {
+        /// The time of a log may be ahead of the wall clocks for good.
+        byte[] dated(byte[] job) {
+            return logMicros == 0 ? job : Element.ofPiece(job, logMicros).toPiece(ChronoUnit.MICROS.between(Instant.EPOCH, moment));
+        }
     }
 
-    /// Gives the bytes of an export, and returns the moment from which its times to live count.
+    /// Gives the bytes of an export.
     public interface Source {
-        Instant writeTo(Consumer<byte[]> bytes) throws IOException;
+        void writeTo(Consumer<byte[]> bytes) throws IOException;
     }
 
     /// Takes the contents of a structure.
@@ -69,12 +74,14 @@ public final class Spool implements AutoCloseable {
     }
 
     /// Keeps the export of a group, unless `source` throws.
-    public void add(int group, Source source) throws IOException {
+    ///
+    /// @param moment from which its times to live and delays count
+    /// @param logMicros the time of the group's log at that moment; 0 if it is unknown
+    public void add(int group, Instant moment, long logMicros, Source source) throws IOException {
         long start = file.size();
         OutputStream out = new BufferedOutputStream(Channels.newOutputStream(file.position(start)), BUFFER_BYTES);
-        Instant moment;
         try {
-            moment = source.writeTo(bytes -> {
+            source.writeTo(bytes -> {
                 try {
                     out.write(bytes);
                 } catch (IOException e) {
@@ -86,10 +93,10 @@ public final class Spool implements AutoCloseable {
             file.truncate(start);
             throw e;
         }
-        index(group, start, moment);
+        index(group, start, moment, logMicros);
     }
 
-    private void index(int group, long start, Instant moment) throws IOException {
+    private void index(int group, long start, Instant moment, long logMicros) throws IOException {
         CountingInputStream counted = new CountingInputStream(from(start));
         DataInputStream in = new DataInputStream(counted);
         long position = start;
@@ -105,7 +112,7 @@ public final class Spool implements AutoCloseable {
                     int outcome = in.readUnsignedByte();
                     String reason = new String(bytes(in), StandardCharsets.UTF_8);
                     switch (outcome) {
-                        case ExportWriter.WHOLE -> copies.put(place, new Copy(position, moment));
+                        case ExportWriter.WHOLE -> copies.put(place, new Copy(position, moment, logMicros));
                         case ExportWriter.DESTROYED -> destroyed.add(place);
                         default -> noteFlaw(place, reason);
                     }
@@ -143,10 +150,10 @@ public final class Spool implements AutoCloseable {
     }
 
     /// Reads the copy of a place. That of a sorted map comes as entries, and that of a counter as a big-endian number.
-    public void read(Place place, Spec.Kind kind, Visitor visitor) throws IOException {
+    public void read(Place place, Spec spec, Visitor visitor) throws IOException {
         Copy copy = Objects.requireNonNull(copies.get(place));
         DataInputStream in = new DataInputStream(from(copy.position));
-        switch (kind) {
+        switch (spec.kind()) {
             case MAP -> {
                 while (in.readUnsignedByte() == ExportWriter.ENTRY) {
                     byte[] key = bytes(in);
@@ -164,7 +171,7 @@ public final class Spool implements AutoCloseable {
             }
             case COUNTER ->
                 pieces(in).forEachRemaining(word -> visitor.piece(Longs.toByteArray(Long.reverseBytes(Longs.fromByteArray(word)))));
-            default -> pieces(in).forEachRemaining(visitor::piece);
+            default -> pieces(in).forEachRemaining(piece -> visitor.piece(spec.isWorkQueue() ? copy.dated(piece) : piece));
         }
     }
 

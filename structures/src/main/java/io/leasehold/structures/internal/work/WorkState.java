@@ -255,8 +255,9 @@ public final class WorkState implements TimedState {
 
     @Override
     public Iterable<byte[]> export() {
-        long wallMicros = nowMicros;
-        return Iterables.transform(List.copyOf(jobs.values()), job -> elementOf(job, wallMicros).toPiece(wallMicros));
+        // The dates are those of the log, and the reader of the export turns them into those of its clock.
+        long logMicros = nowMicros;
+        return Iterables.transform(List.copyOf(jobs.values()), job -> elementOf(job, logMicros).toPiece(logMicros));
     }
 
     ObjectType.Snapshot capture() {
