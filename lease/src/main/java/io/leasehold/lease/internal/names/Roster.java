@@ -1,6 +1,7 @@
 package io.leasehold.lease.internal.names;
 
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 
@@ -39,6 +40,12 @@ public interface Roster {
     /// As [#refresh], but most of the registrars suffice. A client does this before it believes a single node, which may have been
     /// discarded without knowing it.
     void compare();
+
+    /// The nodes that have left, with the addresses that the program has for them. A restore from a backup may bring them back.
+    Map<Integer, String> formerMembers();
+
+    /// Takes the members that a durable cluster's log has confirmed. They count even where this roster is later, as it is after a restore.
+    void correct(List<Listing> members);
 
     /// Makes members of the nodes that the program has named or discovered, and tells all members. A volatile cluster gets its id as soon
     /// as all members respond.

@@ -1,5 +1,6 @@
 package io.leasehold.lease.internal.client.session;
 
+import com.google.common.collect.Maps;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.internal.client.control.Enquirer;
 import io.leasehold.lease.internal.client.control.Informant;
@@ -128,6 +129,18 @@ public final class Allegiance {
         if (cluster == id) {
             roster.forEach(members::merge);
             digest = itsDigest;
+        }
+    }
+
+    /// See `Roster.correct`.
+    synchronized void correct(List<Listing> confirmed) {
+        Map<Integer, Listing> byNode = Maps.uniqueIndex(confirmed, Listing::node);
+        List<Listing> wrong = members.listings().stream().filter(known -> byNode.containsKey(known.node())
+                ? !Listing.later(known, byNode.get(known.node())).equals(byNode.get(known.node()))
+                : !known.hasLeft() && known.node() < durableBelow).toList();
+        if (!wrong.isEmpty()) {
+            wrong.forEach(known -> members.replace(known, Optional.ofNullable(byNode.get(known.node()))));
+            digest = 0;
         }
     }
 

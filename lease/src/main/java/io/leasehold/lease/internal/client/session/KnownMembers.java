@@ -16,6 +16,7 @@ import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -69,6 +70,19 @@ public final class KnownMembers {
         if (after.isDiscarded() && !after.equals(before)) {
             discardListeners.forEach(listener -> listener.accept(listing.node()));
         }
+    }
+
+    /// Replaces or drops a listing, whatever its version.
+    void replace(Listing known, Optional<Listing> right) {
+        right.ifPresentOrElse(listing -> listings.put(known.node(), listing), () -> listings.remove(known.node()));
+    }
+
+    /// See `Roster.formerMembers`.
+    Map<Integer, String> formerMembers() {
+        Map<Integer, String> former = new TreeMap<>();
+        listings.values().stream().filter(Listing::hasLeft).forEach(
+                left -> likelyRoutes(left.node()).stream().findFirst().ifPresent(at -> former.put(left.node(), at.toString())));
+        return former;
     }
 
     void noteMove(int node) {

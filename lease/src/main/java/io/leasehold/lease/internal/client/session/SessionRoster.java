@@ -53,6 +53,16 @@ record SessionRoster(SessionNodes origin, IntPredicate connected, Allegiance all
     }
 
     @Override
+    public Map<Integer, String> formerMembers() {
+        return allegiance.members().formerMembers();
+    }
+
+    @Override
+    public void correct(List<Listing> confirmed) {
+        allegiance.correct(confirmed);
+    }
+
+    @Override
     public boolean hasLeft(int node) {
         return members().hasLeft(node);
     }
