@@ -169,7 +169,7 @@ public final class RemoteWorkQueue<E> implements AutoCloseable {
         List<Job<E>> received = line.await(timeoutNanos, () -> {
             try {
                 List<Job<E>> jobs = store.get().apply(queue -> queue.run(receive, timeoutNanos == 0) instanceof WorkResult.Received some
-                        ? jobsOf(queue, some.jobs(), some.receipt()) : List.of());
+                        ? jobsOf(queue.forReceived(), some.jobs(), some.receipt()) : List.of());
                 return jobs.isEmpty() ? null : jobs;
             } catch (OutcomeUnknownException e) {
                 if (line.clock().getAsLong() - startNanos >= timeoutNanos) {

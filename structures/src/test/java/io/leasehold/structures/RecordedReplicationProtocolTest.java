@@ -10,8 +10,10 @@ import io.leasehold.structures.internal.replicated.protocol.Demand;
 import io.leasehold.structures.internal.replicated.protocol.Edit;
 import io.leasehold.structures.internal.replicated.protocol.Encoder;
 import io.leasehold.structures.internal.replicated.protocol.Layout;
+import io.leasehold.structures.internal.replicated.protocol.LogPosition;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.replicated.protocol.Place;
+import io.leasehold.structures.internal.replicated.protocol.Premise;
 import io.leasehold.structures.internal.replicated.protocol.Request;
 import io.leasehold.structures.internal.replicated.protocol.Response;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
@@ -85,6 +87,19 @@ final class RecordedReplicationProtocolTest {
         assertThat(bytes).asHexString().isEqualTo("0000000000000007" + "18" + "000000010000000174" + "01" + "0000000000000001" + "00000002"
                 + "0000000000000003");
         assertThat(Response.decode(bytes).answer()).isEqualTo(health);
+    }
+
+    @Test
+    void premisesAndPositionsHaveTheRecordedBytes() {
+        Request request = new Request(6, 7, new Request.Checkup(), new Premise(1, new LogPosition(2, 3)));
+        String position = "0000000000000002" + "0000000000000003";
+        assertThat(request.encode()).asHexString().isEqualTo("02" + "0000000000000001" + position + "01000000000000000600000007" + "09");
+        assertThat(Request.decode(request.encode())).isEqualTo(request);
+        assertThat(Request.withoutPremise(request.encode())).isEqualTo(new Request(6, 7, request.body()).encode());
+        Response response = new Response(7, new Answer.Rewound(), request.premise().since());
+        assertThat(response.encode()).asHexString().isEqualTo("0000000000000007" + "0A" + position);
+        assertThat(Response.decode(response.encode())).isEqualTo(response);
+        assertThat(new Spec(Spec.Kind.MAP, "m", List.of(), 0, 0).fingerprint()).isEqualTo(-3468513861483631971L);
     }
 
     @Test

@@ -7,6 +7,8 @@ import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.structures.internal.replicated.ObjectStore;
 import io.leasehold.structures.internal.replicated.protocol.Edit;
+import io.leasehold.structures.internal.replicated.protocol.LogPosition;
+import io.leasehold.structures.internal.replicated.protocol.Response;
 import io.leasehold.structures.internal.retry.Deadline;
 import io.leasehold.structures.internal.sorted.FencedMapType;
 import io.leasehold.structures.internal.sorted.KeyRange;
@@ -42,6 +44,8 @@ final class FencedOwner implements AutoCloseable {
     /// Held during a change, so that changes reach the log in the order of their numbers.
     private final ReentrantLock changing = new ReentrantLock();
     private long sequence;
+    /// Where the last change was made. The owner's pages and its allocator rest on all changes up to there.
+    private volatile LogPosition changed = LogPosition.NONE;
 
     private FencedOwner(Nodes nodes, ObjectStore object) {
         this.nodes = nodes;
@@ -89,7 +93,16 @@ final class FencedOwner implements AutoCloseable {
     private SortedResult send(long number, byte[] ousted, SortedOperation operation, Deadline deadline) {
         FencedMapType.Fenced fenced = new FencedMapType.Fenced(token, number, ousted, operation);
         try {
-            return SortedResult.decode(object.apply(deadline, ArrayCodec.encode(TYPE.operations(), fenced), TYPE.isQuery(fenced)));
+            Response response = object.applySince(changed, deadline, ArrayCodec.encode(TYPE.operations(), fenced), TYPE.isQuery(fenced));
+            if (response.isRewound()) {
+                throw nodes.lose(() -> LeaseExpiredException.of("the cluster was restored from a backup under arena '" + name
+                        + "', which has lost its changes since; open it again", null));
+            }
+            SortedResult result = SortedResult.decode(ObjectStore.resultOf(response, deadline));
+            if (!TYPE.isQuery(fenced)) {
+                changed = response.position();
+            }
+            return result;
         } catch (NoSuchNameException e) {
             throw nodes.lose(() -> NoSuchNameException.of("arena '" + name + "' was destroyed", e));
         }

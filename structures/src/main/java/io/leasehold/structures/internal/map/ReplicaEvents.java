@@ -14,6 +14,7 @@ import io.leasehold.structures.internal.replicated.protocol.Answer;
 import io.leasehold.structures.internal.replicated.protocol.Decoder;
 import io.leasehold.structures.internal.replicated.protocol.Place;
 import io.leasehold.structures.internal.replicated.protocol.Request;
+import io.leasehold.structures.internal.replicated.protocol.Response;
 import io.leasehold.structures.internal.retry.Deadline;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -43,16 +44,22 @@ final class ReplicaEvents {
 
     EventPage read(Position after, boolean withValues) {
         Request.Events request = new Request.Events(place.slot(), after.sequence(), withValues, trustsClocks, false);
-        return Decoder.read(ask(request, Answer.Data.class).bytes(), EventPage::decode);
+        Deadline deadline = client.begin(what);
+        Response response = client.askSince(after.since(), place.group(), request, deadline).response();
+        if (response.isRewound()) {
+            // The numbers of the lost events have been given out again. This reads a gap.
+            return read(Position.NONE, withValues);
+        }
+        EventPage page = Decoder.read(ClusterClient.expect(response.answer(), Answer.Data.class, deadline).bytes(), EventPage::decode);
+        long log = after.equals(Position.NONE) ? response.position().termId() : after.log();
+        return new EventPage(new Position(log, page.next().sequence(), response.position()), page.remaining(), page.isGap(), page.events());
     }
 
     void await(Position after) {
-        Answer.Value _ = ask(new Request.Events(place.slot(), after.sequence(), false, trustsClocks, true), Answer.Value.class);
-    }
-
-    private <A extends Answer> A ask(Request.Events request, Class<A> expected) {
+        Request.Events request = new Request.Events(place.slot(), after.sequence(), false, trustsClocks, true);
         Deadline deadline = client.begin(what);
-        return ClusterClient.expect(client.ask(place.group(), request, deadline).response().answer(), expected, deadline);
+        Answer answer = client.ask(place.group(), request, deadline).response().answer();
+        Answer.Value _ = ClusterClient.expect(answer, Answer.Value.class, deadline);
     }
 
     /// The value of a key, from the near cache if that has it.

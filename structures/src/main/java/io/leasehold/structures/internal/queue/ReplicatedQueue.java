@@ -7,10 +7,13 @@ import io.leasehold.structures.internal.queue.layout.QueueShape;
 import io.leasehold.structures.internal.replicated.ClusterClient;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
 import io.leasehold.structures.internal.replicated.protocol.Edit;
+import io.leasehold.structures.internal.replicated.protocol.LogPosition;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.replicated.protocol.Place;
+import io.leasehold.structures.internal.replicated.protocol.Response;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
 import io.leasehold.structures.internal.replicated.protocol.Structure;
+import io.leasehold.structures.internal.retry.Deadline;
 import io.leasehold.structures.internal.retry.Durations;
 import io.leasehold.structures.internal.retry.Pacing;
 import io.leasehold.structures.internal.value.ArrayCodec;
@@ -38,6 +41,9 @@ public final class ReplicatedQueue<E> implements QueueStore<E> {
     private final Codec<E> codec;
     private final QueueShape shape;
     private final Duration timeout;
+
+    private record Page(Answer.Elements answer, LogPosition position) {
+    }
 
     /// @param isStrict whether the queue must have been created with the capacity and the delivery of `options`
     public ReplicatedQueue(ClusterClient client, Structure structure, Codec<E> codec, QueueOptions options, boolean isStrict) {
@@ -81,8 +87,18 @@ public final class ReplicatedQueue<E> implements QueueStore<E> {
         return client.run(place, operation, Answer.Value.class, client.begin(name + what).waiting(waits)).value();
     }
 
-    private Answer.Elements elements(String name, Operation operation, boolean waits) {
-        return client.run(place, operation, Answer.Elements.class, client.begin(name + what).waiting(waits));
+    private Page page(String name, Operation operation, boolean waits) {
+        Deadline deadline = client.begin(name + what).waiting(waits);
+        Response response = client.runSince(LogPosition.NONE, place, operation, deadline);
+        return new Page(ClusterClient.expect(response.answer(), Answer.Elements.class, deadline), response.position());
+    }
+
+    /// Runs an operation on elements of the page at `since`, and returns whether it has found one. After a restore from an earlier backup,
+    /// their ids and receipts may mean other elements.
+    private boolean settle(String name, Operation operation, LogPosition since) {
+        Deadline deadline = client.begin(name + what);
+        Response response = client.runSince(since, place, operation, deadline);
+        return !response.isRewound() && ClusterClient.expect(response.answer(), Answer.Value.class, deadline).value() > 0;
     }
 
     @Override
@@ -105,13 +121,14 @@ public final class ReplicatedQueue<E> implements QueueStore<E> {
         return new Taker<>() {
             @Override
             public boolean take(int most, boolean waits, List<Taken<E>> harvest) {
-                Answer.Elements answer = elements("take", new Operation.Take(most), waits);
-                for (Answer.Element element : answer.elements()) {
+                Page page = page("take", new Operation.Take(most), waits);
+                Receipt receipt = new Receipt(page.answer.receipt(), page.position);
+                for (Answer.Element element : page.answer.elements()) {
                     Taken<E> taken = decode(element);
-                    claims.put(taken, new LogClaim(answer.receipt(), element.id()));
+                    claims.put(taken, new LogClaim(receipt, element.id()));
                     harvest.add(taken);
                 }
-                return answer.isLast();
+                return page.answer.isLast();
             }
 
             @Override
@@ -123,7 +140,7 @@ public final class ReplicatedQueue<E> implements QueueStore<E> {
             public void acknowledge(List<Taken<E>> elements) {
                 elements.stream().map(this::claimOn)
                         .collect(Collectors.groupingBy(claim -> claim.receipt, Collectors.mapping(claim -> claim.id, Collectors.toList())))
-                        .forEach((receipt, ids) -> number("acknowledge", new Operation.Acknowledge(receipt, ids), true));
+                        .forEach((receipt, ids) -> settle("acknowledge", new Operation.Acknowledge(receipt.number, ids), receipt.since));
             }
         };
     }
@@ -136,34 +153,37 @@ public final class ReplicatedQueue<E> implements QueueStore<E> {
         }
     }
 
+    private record Receipt(long number, LogPosition since) {
+    }
+
     private final class LogClaim implements Claim {
-        final long receipt;
+        final Receipt receipt;
         final long id;
 
-        LogClaim(long receipt, long id) {
+        LogClaim(Receipt receipt, long id) {
             this.receipt = receipt;
             this.id = id;
         }
 
         @Override
         public boolean acknowledge() {
-            return number("acknowledge", new Operation.Acknowledge(receipt, List.of(id)), true) > 0;
+            return settle("acknowledge", new Operation.Acknowledge(receipt.number, List.of(id)), receipt.since);
         }
 
         @Override
         public boolean release() {
-            return number("release", new Operation.Release(receipt, id), true) > 0;
+            return settle("release", new Operation.Release(receipt.number, id), receipt.since);
         }
 
         @Override
         public boolean renew() {
-            return number("renew", new Operation.Renew(receipt, id), true) > 0;
+            return settle("renew", new Operation.Renew(receipt.number, id), receipt.since);
         }
     }
 
     @Override
     public @Nullable E peek() {
-        List<Answer.Element> first = elements("peek", new Operation.Browse(-1, 1), true).elements();
+        List<Answer.Element> first = page("peek", new Operation.Browse(-1, 1), true).answer.elements();
         return first.isEmpty() ? null : decode(first.getFirst()).get();
     }
 
@@ -181,17 +201,20 @@ public final class ReplicatedQueue<E> implements QueueStore<E> {
     public Cursor<E> cursor(boolean withClaimed) {
         return new Cursor<>() {
             private final Deque<Answer.Element> ahead = new ArrayDeque<>();
+            private LogPosition aheadSince = LogPosition.NONE;
             private long last = -1;
+            private LogPosition lastSince = LogPosition.NONE;
             private boolean isAtEnd;
             private boolean mayRemove;
 
             @Override
             public boolean hasNext() {
                 if (ahead.isEmpty() && !isAtEnd) {
-                    Answer.Elements page = elements("iteration", withClaimed ? new Operation.BrowseAll(last, PAGE_ELEMENTS)
+                    Page page = page("iteration", withClaimed ? new Operation.BrowseAll(last, PAGE_ELEMENTS)
                             : new Operation.Browse(last, PAGE_ELEMENTS), true);
-                    ahead.addAll(page.elements());
-                    isAtEnd = page.isLast();
+                    ahead.addAll(page.answer.elements());
+                    aheadSince = page.position;
+                    isAtEnd = page.answer.isLast();
                 }
                 return !ahead.isEmpty();
             }
@@ -203,6 +226,7 @@ public final class ReplicatedQueue<E> implements QueueStore<E> {
                 }
                 Answer.Element element = ahead.remove();
                 last = element.id();
+                lastSince = aheadSince;
                 mayRemove = true;
                 return Stored.read(codec, MemorySegment.ofArray(element.bytes()));
             }
@@ -211,7 +235,7 @@ public final class ReplicatedQueue<E> implements QueueStore<E> {
             public boolean removeLast() {
                 Preconditions.checkState(mayRemove, "next() has not been called, or its element has been removed");
                 mayRemove = false;
-                return number("remove", new Operation.Remove(last), true) > 0;
+                return settle("remove", new Operation.Remove(last), lastSince);
             }
         };
     }

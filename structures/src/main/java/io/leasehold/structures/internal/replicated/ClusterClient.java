@@ -10,10 +10,13 @@ import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.structures.ObjectOperationException;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
 import io.leasehold.structures.internal.replicated.protocol.Command;
+import io.leasehold.structures.internal.replicated.protocol.Layout;
+import io.leasehold.structures.internal.replicated.protocol.LogPosition;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.replicated.protocol.Place;
 import io.leasehold.structures.internal.replicated.protocol.Request;
 import io.leasehold.structures.internal.replicated.protocol.Response;
+import io.leasehold.structures.internal.replicated.protocol.Structure;
 import io.leasehold.structures.internal.retry.Deadline;
 import io.leasehold.structures.internal.retry.Pacing;
 import io.leasehold.structures.internal.retry.TimeLimit;
@@ -29,6 +32,7 @@ import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /// Runs operations at the leaders of a durable cluster, each exactly once unless it fails in doubt. Thread-safe.
 public final class ClusterClient {
@@ -43,6 +47,7 @@ public final class ClusterClient {
     private final TimeLimit timeout;
     private final Pacing pacing;
     private final RandomGenerator random;
+    private final @Nullable Binding binding;
     private final Semaphore lanesLeft = new Semaphore(LANES_MAX);
     private final Deque<Lane> idle = new ConcurrentLinkedDeque<>();
     private final Map<Integer, Contact> contacts = new ConcurrentHashMap<>();
@@ -68,7 +73,12 @@ public final class ClusterClient {
 
     /// @param random must differ between clients, since it names their lanes
     public ClusterClient(Peers peers, TimeLimit timeout, Pacing pacing, RandomGenerator random) {
+        this(peers, timeout, pacing, random, null);
+    }
+
+    private ClusterClient(Peers peers, TimeLimit timeout, Pacing pacing, RandomGenerator random, @Nullable Binding binding) {
         this.peers = peers;
+        this.binding = binding;
         this.timeout = timeout;
         this.pacing = pacing;
         this.random = random;
@@ -77,6 +87,11 @@ public final class ClusterClient {
     /// A client of the cluster that a program's session leads to.
     public static ClusterClient of(Session session, TimeLimit timeout, Pacing pacing) {
         return new ClusterClient(new Peers(Peers.Seeds.of(session), pacing.clock()), timeout, pacing, new SecureRandom());
+    }
+
+    /// A client for the handle of a structure that this one has found. Its requests reach no other structure, and tell their positions.
+    public ClusterClient boundTo(Structure structure) {
+        return new ClusterClient(peers, timeout, pacing, random, new Binding(structure, this));
     }
 
     public Peers peers() {
@@ -109,8 +124,9 @@ public final class ClusterClient {
 
     /// Runs an operation on the catalogue, and learns the layout from its answer.
     public Answer.Listing onCatalogue(Operation.OnCatalogue operation, Deadline deadline) {
+        Layout before = peers.layout();
         Answer.Listing listing = run(Place.CATALOGUE, operation, Answer.Listing.class, deadline);
-        peers.adopt(listing.layout());
+        peers.confirm(listing.layout(), before);
         return listing;
     }
 
@@ -119,35 +135,41 @@ public final class ClusterClient {
     /// @throws OutcomeUnknownException if no leader has responded in time, and one may have logged it
     /// @throws NodeUnavailableException if no leader has responded in time, and none has
     public <A extends Answer> A run(Place place, Operation operation, Class<A> expected, Deadline deadline) {
+        return expect(runSince(LogPosition.NONE, place, operation, deadline).answer(), expected, deadline);
+    }
+
+    /// As [#run], for an operation that has a meaning only while the group's log has the entry at `since`, such as one with a receipt.
+    ///
+    /// @return any response, of which the caller must [expect][#expect] the right one unless it [is rewound][Response#isRewound()]
+    public Response runSince(LogPosition since, Place place, Operation operation, Deadline deadline) {
         if (operation.isQuery()) {
-            Request.Body query = new Request.Propose(Command.repeatable(place.slot(), operation));
-            return expect(ask(place.group(), query, deadline).response().answer(), expected, deadline);
+            return askSince(since, place.group(), new Request.Propose(Command.repeatable(place.slot(), operation)), deadline).response();
         }
         if (!Uninterruptibles.tryAcquireUninterruptibly(lanesLeft, deadline.remaining())) {
             throw deadline.unavailable("it has waited for the handle's other operations", null);
         }
         Lane lane = Objects.requireNonNullElseGet(idle.pollFirst(), () -> new Lane(new UUID(random.nextLong(), random.nextLong())));
         try {
-            return expect(runOnce(lane, place, operation, deadline), expected, deadline);
+            return runOnce(lane, since, place, operation, deadline);
         } finally {
             idle.addFirst(lane);
             lanesLeft.release();
         }
     }
 
-    private Answer runOnce(Lane lane, Place place, Operation operation, Deadline deadline) {
+    private Response runOnce(Lane lane, LogPosition since, Place place, Operation operation, Deadline deadline) {
         lane.sequence++;
         LeaderSearch search = search(place.group(), true, deadline);
         while (true) {
             Command command = new Command(lane.id, lane.sequence, contact(place.group()).timeMicros, place.slot(), operation);
-            Response response = send(place.group(), search, new Request.Propose(command)).response();
+            Response response = send(place.group(), search, new Request.Propose(command), since).response();
             Answer answer = response.answer();
             // A leader that refuses without proposing tells no time, and does not know what has become of an earlier attempt.
             if (search.isInDoubt() && response.timeMicros() == 0 && (answer instanceof Answer.Full || answer instanceof Answer.Failed)) {
                 throw search.inDoubt("the leader has refused the retry", null);
             }
             if (!(answer instanceof Answer.Forgotten)) {
-                return answer;
+                return response;
             }
             if (search.isInDoubt()) {
                 throw search.inDoubt("the group has forgotten this client since", null);
@@ -157,12 +179,17 @@ public final class ClusterClient {
 
     /// Sends a request that changes nothing to the leader of `group`.
     public Reply ask(int group, Request.Body body, Deadline deadline) {
-        return send(group, search(group, false, deadline), body);
+        return askSince(LogPosition.NONE, group, body, deadline);
+    }
+
+    /// As [#ask], on the condition of [#runSince].
+    public Reply askSince(LogPosition since, int group, Request.Body body, Deadline deadline) {
+        return send(group, search(group, false, deadline), body, since);
     }
 
     /// As [#ask], for a request that changes something and may run twice. It fails as [#run] does.
     public Reply tell(int group, Request.Body body, Deadline deadline) {
-        return send(group, search(group, true, deadline), body);
+        return send(group, search(group, true, deadline), body, LogPosition.NONE);
     }
 
     private Contact contact(int group) {
@@ -170,13 +197,14 @@ public final class ClusterClient {
     }
 
     private LeaderSearch search(int group, boolean changes, Deadline deadline) {
-        return new LeaderSearch(peers, group, contact(group).leader, changes, deadline);
+        return new LeaderSearch(peers, group, contact(group).leader, changes, binding, deadline);
     }
 
-    private Reply send(int group, LeaderSearch search, Request.Body body) {
+    private Reply send(int group, LeaderSearch search, Request.Body body, LogPosition since) {
         try {
-            Response response = search.send(body);
-            contacts.put(group, new Contact(search.node(), Math.max(response.timeMicros(), contact(group).timeMicros)));
+            Response response = search.send(body, since);
+            // An earlier time is always safe, and a later one may be from before a restore.
+            contacts.put(group, new Contact(search.node(), response.timeMicros() != 0 ? response.timeMicros() : contact(group).timeMicros));
             return new Reply(search.node(), response);
         } catch (LeaseException e) {
             // Otherwise callers with short timeouts would spend all of them on a silent node, again and again.

@@ -4,6 +4,9 @@ import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
+import io.leasehold.structures.internal.replicated.protocol.LogPosition;
+import io.leasehold.structures.internal.replicated.protocol.Place;
+import io.leasehold.structures.internal.replicated.protocol.Premise;
 import io.leasehold.structures.internal.replicated.protocol.Request;
 import io.leasehold.structures.internal.replicated.protocol.Response;
 import io.leasehold.structures.internal.retry.Deadline;
@@ -11,6 +14,8 @@ import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -32,6 +37,7 @@ final class LeaderSearch {
     private final Deadline deadline;
     private final RandomGenerator random;
     private final boolean changes;
+    private final @Nullable Binding binding;
     private final Set<Integer> tried = new HashSet<>();
     private long attemptNanos = ClusterClient.ATTEMPT_NANOS;
     private int node;
@@ -40,11 +46,14 @@ final class LeaderSearch {
     private String obstacle = "no node leads it";
     /// It says more than the failure of another node does.
     private @Nullable String suspension;
+    private Future<Boolean> isGone = CompletableFuture.completedFuture(false);
 
     /// @param leader the node to ask first, or -1
     /// @param changes whether the request may change anything
-    LeaderSearch(Peers peers, int group, int leader, boolean changes, Deadline deadline) {
+    /// @param binding `null` unless the request comes from the handle of a structure
+    LeaderSearch(Peers peers, int group, int leader, boolean changes, @Nullable Binding binding, Deadline deadline) {
         this.peers = peers;
+        this.binding = binding;
         this.group = group;
         this.changes = changes;
         this.deadline = deadline;
@@ -63,9 +72,18 @@ final class LeaderSearch {
     }
 
     /// Sends the request until a leader responds.
-    Response send(Request.Body body) {
-        byte[] request = new Request(peers.cluster(), group, body).encode();
-        while (true) {
+    ///
+    /// @param since see [Premise]
+    Response send(Request.Body body, LogPosition since) {
+        Premise premise = binding == null ? Premise.NONE : binding.premise(since);
+        long cluster = peers.cluster();
+        byte[] request = new Request(cluster, group, body, premise).encode();
+        while (isGone.state() != Future.State.SUCCESS || !isGone.resultNow()) {
+            if (cluster != peers.cluster() && !isInDoubt) {
+                // The session has found out its cluster, or has gone on to that cluster's replacement, before this client's first response.
+                cluster = peers.cluster();
+                request = new Request(cluster, group, body, premise).encode();
+            }
             int hint = -1;
             try {
                 int leader = request.length > UNASKED_BYTES_MAX ? askForLeader() : node;
@@ -89,6 +107,7 @@ final class LeaderSearch {
             tried.add(node);
             node = next(hint);
         }
+        return new Response(0, Answer.Missing.GONE);
     }
 
     /// The leader as the node knows it, or -1. A node without the group counts as leader, since only the request learns why it has none.
@@ -117,16 +136,21 @@ final class LeaderSearch {
             String detail = suspension != null ? suspension : "no leader with a majority responded (" + obstacle + ")";
             throw isInDoubt ? inDoubt(detail, null) : deadline.unavailable(detail, null);
         }
-        if (hint >= 0 && !tried.contains(hint) && peers.holders(group).contains(hint)) {
+        // A restore from a backup brings back members that the layout has dropped.
+        List<Integer> holders = group == Place.CATALOGUE.group() && rounds > 0 ? peers.known() : peers.holders(group);
+        if (hint >= 0 && !tried.contains(hint) && holders.contains(hint)) {
             return hint;
         }
-        List<Integer> untried = peers.holders(group).stream().filter(holder -> !tried.contains(holder)).toList();
+        List<Integer> untried = holders.stream().filter(holder -> !tried.contains(holder)).toList();
         if (!untried.isEmpty()) {
             return untried.get(random.nextInt(untried.size()));
         }
         // The group may have moved to nodes that this client has not heard of.
-        if (rounds++ % ROUNDS_PER_LAYOUT == 0 || (hint >= 0 && !peers.holders(group).contains(hint))) {
+        if (rounds++ % ROUNDS_PER_LAYOUT == 0 || (hint >= 0 && !holders.contains(hint))) {
             peers.refresh();
+        }
+        if (binding != null && rounds % ROUNDS_PER_LAYOUT == 0) {
+            isGone = binding.isGone();
         }
         deadline.pacing().backOff(rounds - 1, PAUSE_MIN_NANOS, PAUSE_MAX_NANOS);
         tried.clear();

@@ -16,6 +16,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntFunction;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -32,7 +33,9 @@ public final class Links {
     private final Map<Integer, Attempt> attempts = new ConcurrentHashMap<>();
 
     /// An open session, and the way to call its node.
-    public record Link(Session session, Caller caller) {
+    ///
+    /// @param takesPremises true until the node has shown to be of 0.3.0 or earlier
+    public record Link(Session session, Caller caller, AtomicBoolean takesPremises) {
     }
 
     private record Attempt(CompletableFuture<Link> link, int route, long startNanos) {
@@ -87,7 +90,7 @@ public final class Links {
         if (!session.isDurable() || !session.nodes().contains(node)) {
             throw NodeUnavailableException.of("its address leads to another node, or to one without --data", null);
         }
-        return new Link(session, session.caller(session.open(Request.TARGET)).orElseThrow());
+        return new Link(session, session.caller(session.open(Request.TARGET)).orElseThrow(), new AtomicBoolean(true));
     }
 
     /// Has the next attempt take another route, since this one leads to another cluster.

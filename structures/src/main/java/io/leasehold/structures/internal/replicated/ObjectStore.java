@@ -2,9 +2,11 @@ package io.leasehold.structures.internal.replicated;
 
 import io.leasehold.structures.internal.handle.Share;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
+import io.leasehold.structures.internal.replicated.protocol.LogPosition;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.replicated.protocol.Place;
 import io.leasehold.structures.internal.replicated.protocol.Request;
+import io.leasehold.structures.internal.replicated.protocol.Response;
 import io.leasehold.structures.internal.replicated.protocol.Structure;
 import io.leasehold.structures.internal.retry.Deadline;
 
@@ -17,12 +19,21 @@ public record ObjectStore(ClusterClient client, Structure structure, boolean tru
     }
 
     public byte[] apply(Deadline deadline, byte[] operation, boolean isQuery) {
+        return resultOf(applySince(LogPosition.NONE, deadline, operation, isQuery), deadline);
+    }
+
+    /// See [ClusterClient#runSince].
+    public Response applySince(LogPosition since, Deadline deadline, byte[] operation, boolean isQuery) {
         Place place = structure.places().getFirst();
         if (!isQuery) {
-            return client.run(place, new Operation.Invoke(operation), Answer.Data.class, deadline).bytes();
+            return client.runSince(since, place, new Operation.Invoke(operation), deadline);
         }
-        Answer answer = client.ask(place.group(), new Request.Query(place.slot(), trustsClocks, operation), deadline).response().answer();
-        return ClusterClient.expect(answer, Answer.Data.class, deadline).bytes();
+        return client.askSince(since, place.group(), new Request.Query(place.slot(), trustsClocks, operation), deadline).response();
+    }
+
+    /// The result in a response, or the failure.
+    public static byte[] resultOf(Response response, Deadline deadline) {
+        return ClusterClient.expect(response.answer(), Answer.Data.class, deadline).bytes();
     }
 
     @Override

@@ -1,12 +1,15 @@
 package io.leasehold.structures.internal.replicated;
 
 import com.google.common.collect.Maps;
+import com.google.common.collect.Sets;
 import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.LeaseExpiredException;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.Session;
+import io.leasehold.lease.internal.names.Listing;
+import io.leasehold.lease.internal.names.Roster;
 import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
 import io.leasehold.structures.internal.replicated.protocol.Layout;
@@ -15,6 +18,7 @@ import io.leasehold.structures.internal.replicated.protocol.Request;
 import io.leasehold.structures.internal.replicated.protocol.Response;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -40,18 +44,32 @@ public final class Peers {
     private final Shortcut shortcut;
     private final AtomicReference<Layout> layout = new AtomicReference<>(Layout.UNFOUNDED);
     private final Set<Integer> refreshing = ConcurrentHashMap.newKeySet();
+    /// The former members that take part in the catalogue's group again.
+    private final Set<Integer> restored = ConcurrentHashMap.newKeySet();
     private volatile long cluster;
 
     /// The nodes that are known without the catalogue. Their addresses come first, because a client may reach a node by another address
     /// than its peers do.
     ///
     /// @param companion gives a session at an address in the catalogue
-    public record Seeds(Function<String, Session> companion, Supplier<List<Integer>> nodes, IntFunction<Session> connect) {
+    /// @param roster that of a program's session; a node has none
+    public record Seeds(Function<String, Session> companion, Supplier<List<Integer>> nodes, IntFunction<Session> connect,
+            Optional<Roster> roster) {
+
+        public Seeds(Function<String, Session> companion, Supplier<List<Integer>> nodes, IntFunction<Session> connect) {
+            this(companion, nodes, connect, Optional.empty());
+        }
         /// The members, as a program's session follows them.
         public static Seeds of(Session session) {
             Session all = session.cluster();
-            return new Seeds(session::companion, all::nodes, node -> all.successor(Duration.ZERO).on(node));
+            return new Seeds(session::companion, all::nodes, node -> all.successor(Duration.ZERO).on(node), Optional.of(all.roster()));
         }
+    }
+
+    /// What a node says of itself.
+    ///
+    /// @param wallMicros its wall clock; 0 if it is of 0.3.0 or earlier
+    public record Report(Answer.Status status, long wallMicros) {
     }
 
     /// A way to call nodes without a session, which members have.
@@ -83,7 +101,12 @@ public final class Peers {
             routes.add(() -> seeds.connect.apply(node));
         }
         layout().member(node).ifPresent(member -> routes.add(() -> seeds.companion.apply(member.address())));
+        Optional.ofNullable(formerMembers().get(node)).ifPresent(address -> routes.add(() -> seeds.companion.apply(address)));
         return routes;
+    }
+
+    private Map<Integer, String> formerMembers() {
+        return seeds.roster.map(Roster::formerMembers).orElse(Map.of());
     }
 
     /// The newest layout that it has seen.
@@ -91,14 +114,24 @@ public final class Peers {
         return Objects.requireNonNull(layout.get());
     }
 
-    /// The id of the cluster; 0 while it is unknown.
+    /// The id of the cluster; 0 while it is unknown. Until a node has told it, it is that of the program's session.
     public long cluster() {
-        return cluster;
+        return cluster != 0 ? cluster : sessionsCluster();
     }
 
-    /// Reaches only nodes of that cluster from now on.
+    private long sessionsCluster() {
+        return seeds.roster.map(Roster::cluster).orElse(0L);
+    }
+
+    /// Whether the program's session has gone on to a cluster that has taken the place of this one.
+    boolean isSuperseded() {
+        return sessionsCluster() != 0 && sessionsCluster() != cluster();
+    }
+
+    /// Reaches only nodes of that cluster from now on, and forgets the layout of another.
     public void bindTo(long id) {
         cluster = id;
+        layout.updateAndGet(known -> known.cluster() == id ? known : Layout.UNFOUNDED);
     }
 
     /// Keeps a layout if it is newer, and of the same cluster.
@@ -110,10 +143,22 @@ public final class Peers {
 
     /// As [#learn], and takes the layout's cluster for its own if it has none yet.
     public void adopt(Layout other) {
-        if (cluster == 0) {
+        if (cluster == 0 && (sessionsCluster() == 0 || sessionsCluster() == other.cluster())) {
             bindTo(other.cluster());
         }
         learn(other);
+    }
+
+    /// As [#adopt], for a layout that the catalogue has read through its log. That replaces even a newer one which was known `before` it
+    /// was asked for, since only a restore from a backup explains such a layout.
+    void confirm(Layout current, Layout before) {
+        adopt(current);
+        if (current.cluster() == cluster && !isSuperseded()) {
+            layout.compareAndSet(before, current);
+            restored.clear();
+            seeds.roster.ifPresent(roster -> roster.correct(current.members().stream().filter(one -> one.isActive() || one.isLeaving())
+                    .map(one -> Listing.first(one.node(), one.generation(), one.isActive(), one.address())).toList()));
+        }
     }
 
     /// The nodes that may lead a group.
@@ -124,16 +169,23 @@ public final class Peers {
 
     /// The members, and the seeds that the layout lacks. All of its members may have been replaced by those.
     public List<Integer> known() {
-        return Stream.concat(layout().holders(Place.CATALOGUE.group()).stream(), seeds.nodes.get().stream()).distinct().toList();
+        return Stream.of(layout().holders(Place.CATALOGUE.group()), seeds.nodes.get(), restored).flatMap(Collection::stream).distinct()
+                .toList();
     }
 
     /// Asks all known nodes for a newer layout, in the background, since those that have left may be silent.
     void refresh() {
-        for (int node : known()) {
+        Set<Integer> former = formerMembers().keySet();
+        for (int node : Sets.union(Set.copyOf(known()), former)) {
             if (refreshing.add(node)) {
                 Threads.virtual("leasehold-peers").start(() -> {
                     try {
-                        describe(node, DESCRIBE_TIMEOUT).ifPresent(status -> adopt(status.layout()));
+                        describe(node, DESCRIBE_TIMEOUT).ifPresent(status -> {
+                            adopt(status.layout());
+                            if (former.contains(node) && status.cluster() == cluster && hasCatalogueLeader(status)) {
+                                restored.add(node);
+                            }
+                        });
                     } catch (IllegalStateException _) {
                         // The program has closed its session.
                     } finally {
@@ -142,6 +194,10 @@ public final class Peers {
                 });
             }
         }
+    }
+
+    private static boolean hasCatalogueLeader(Answer.Status status) {
+        return status.replicas().stream().anyMatch(replica -> replica.group() == Place.CATALOGUE.group() && replica.leader() >= 0);
     }
 
     /// The link to a node; see [Links#to].
@@ -159,7 +215,7 @@ public final class Peers {
 
     private Response call(int node, byte[] request, Duration connectWait, Duration timeout) {
         byte[] bytes = shortcut.call(node, request, timeout);
-        Response response = Response.decode(bytes != null ? bytes : callBySession(node, links.to(node, connectWait), request, timeout));
+        Response response = bytes != null ? Response.decode(bytes) : callInItsVersion(node, links.to(node, connectWait), request, timeout);
         if (response.answer() instanceof Answer.OtherCluster) {
             shortcut.reject(node);
             links.reject(node);
@@ -168,9 +224,20 @@ public final class Peers {
         return response;
     }
 
-    private static byte[] callBySession(int node, Links.Link link, byte[] request, Duration timeout) {
+    private static Response callInItsVersion(int node, Links.Link link, byte[] request, Duration timeout) {
+        if (link.takesPremises().get()) {
+            Response response = callBySession(node, link, request, timeout);
+            if (!response.answer().equals(Request.PREMISE_UNKNOWN)) {
+                return response;
+            }
+            link.takesPremises().set(false);
+        }
+        return callBySession(node, link, Request.withoutPremise(request), timeout);
+    }
+
+    private static Response callBySession(int node, Links.Link link, byte[] request, Duration timeout) {
         try {
-            return link.caller().callAndWait(Request.PROVIDER, request, true, timeout);
+            return Response.decode(link.caller().callAndWait(Request.PROVIDER, request, true, timeout));
         } catch (IllegalStateException | LeaseExpiredException | NoSuchNameException | CapacityException e) {
             // These speak of the link, and not of the structure.
             throw NodeUnavailableException.of("node " + node + ": " + e.getMessage(), e);
@@ -181,15 +248,22 @@ public final class Peers {
     ///
     /// @return empty if it does not respond within about `timeout`
     public Optional<Answer.Status> describe(int node, Duration timeout) {
-        Optional<Answer.Status> status = ask(node, new Request(0, 0, new Request.Describe()), timeout)
-                .filter(Answer.Status.class::isInstance).map(Answer.Status.class::cast);
-        status.map(Answer.Status::layout).ifPresent(this::learn);
-        return status;
+        return describeWithClock(node, timeout).map(Report::status);
     }
 
-    private Optional<Answer> ask(int node, Request request, Duration timeout) {
+    /// As [#describe].
+    public Optional<Report> describeWithClock(int node, Duration timeout) {
+        if (ask(node, new Request(0, 0, new Request.Describe()), timeout).orElse(null)
+                instanceof Response(long wallMicros, Answer.Status status, _)) {
+            learn(status.layout());
+            return Optional.of(new Report(status, wallMicros));
+        }
+        return Optional.empty();
+    }
+
+    private Optional<Response> ask(int node, Request request, Duration timeout) {
         try {
-            return Optional.of(call(node, request.encode(), timeout, timeout).answer());
+            return Optional.of(call(node, request.encode(), timeout, timeout));
         } catch (LeaseException _) {
             return Optional.empty();
         }
@@ -199,7 +273,7 @@ public final class Peers {
     ///
     /// @return empty if it does not respond within about `timeout`
     public Optional<Answer.Support> support(int node, Duration timeout) {
-        return ask(node, new Request(cluster, 0, new Request.Types()), timeout)
+        return ask(node, new Request(cluster, 0, new Request.Types()), timeout).map(Response::answer)
                 .map(answer -> answer instanceof Answer.Support support ? support : new Answer.Support(List.of(), List.of()));
     }
 

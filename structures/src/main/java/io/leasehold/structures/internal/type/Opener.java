@@ -133,7 +133,7 @@ public record Opener(Supplier<Session> connection, Pacing pacing, List<Structure
             Preconditions.checkArgument(replicas == 0 || replicas == found.replicas(), "'%s' was created with %s replicas, not %s", name,
                     found.replicas(), replicas);
             return shares.of(List.of(catalogue.client().peers().cluster(), found, wanted, settings, options), name,
-                    () -> replicated.apply(catalogue.client(), found));
+                    () -> replicated.apply(catalogue.client().boundTo(found), found));
         }
         if (plain == null) {
             throw NoSuchNameException.of(noReplicated(wanted.type(), name) + "; replicas(…) creates it", null);

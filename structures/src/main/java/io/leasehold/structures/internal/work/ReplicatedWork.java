@@ -2,21 +2,78 @@ package io.leasehold.structures.internal.work;
 
 import io.leasehold.structures.internal.replicated.ObjectStore;
 import io.leasehold.structures.internal.replicated.protocol.Decoder;
+import io.leasehold.structures.internal.replicated.protocol.LogPosition;
+import io.leasehold.structures.internal.replicated.protocol.Response;
+import io.leasehold.structures.internal.retry.Deadline;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// A work queue behind a group's log. Its leader appends an entry when a job falls due, which ends the watches.
-record ReplicatedWork(ObjectStore object, String what) implements WorkStore, WorkStore.Target {
-    @Override
-    public WorkResult run(WorkOperation operation, boolean waits) {
-        return Decoder.read(object.apply(object.client().begin(what).waiting(waits), operation.encode(), operation.isQuery()),
-                WorkResult::decode);
+/// A work queue behind a group's log. Its leader appends an entry when a job falls due, which ends the watches. Thread-safe.
+final class ReplicatedWork implements WorkStore {
+
+    private final ObjectStore object;
+    private final String what;
+    // Guarded by this.
+    private Deliveries latest = new Deliveries(LogPosition.NONE);
+
+    /// The operations of one caller. Not thread-safe.
+    private final class Use implements Target {
+        private LogPosition position = LogPosition.NONE;
+
+        @Override
+        public WorkResult run(WorkOperation operation, boolean waits) {
+            Deadline deadline = object.client().begin(what).waiting(waits);
+            Response response = object.applySince(LogPosition.NONE, deadline, operation.encode(), operation.isQuery());
+            position = response.position();
+            return resultOf(response, deadline);
+        }
+
+        @Override
+        public Target forReceived() {
+            return deliveriesAt(position);
+        }
+    }
+
+    /// Settles the jobs that were received in one term. After a restore from an earlier backup, their ids and receipts may mean other jobs.
+    private final class Deliveries implements Target {
+        /// Where the last of them was received.
+        volatile LogPosition since;
+
+        Deliveries(LogPosition since) {
+            this.since = since;
+        }
+
+        @Override
+        public WorkResult run(WorkOperation settle, boolean waits) {
+            Deadline deadline = object.client().begin(what).waiting(waits);
+            Response response = object.applySince(since, deadline, settle.encode(), false);
+            return response.isRewound() ? new WorkResult.Done(0) : resultOf(response, deadline);
+        }
+    }
+
+    ReplicatedWork(ObjectStore object, String what) {
+        this.object = object;
+        this.what = what;
+    }
+
+    private static WorkResult resultOf(Response response, Deadline deadline) {
+        return Decoder.read(ObjectStore.resultOf(response, deadline), WorkResult::decode);
+    }
+
+    /// Jobs with one target are acknowledged together.
+    private synchronized Target deliveriesAt(LogPosition position) {
+        if (position.termId() != latest.since.termId()) {
+            latest = new Deliveries(position);
+        } else if (position.index() > latest.since.index()) {
+            latest.since = position;
+        }
+        return latest;
     }
 
     @Override
     public <T extends @Nullable Object> T apply(Function<Target, T> use) {
-        return use.apply(this);
+        return use.apply(new Use());
     }
 
     @Override

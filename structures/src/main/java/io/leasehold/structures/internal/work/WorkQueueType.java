@@ -62,7 +62,8 @@ public record WorkQueueType(String name, Root root) implements HeapType {
         node.replication(COUNT_LIMIT).filter(_ -> !groups.isEmpty()).ifPresent(catalogue -> catalogue.list().stream()
                 .filter(found -> recognise(found.spec()).isPresent() && groups.contains(found.places().getFirst().group()))
                 .forEach(found -> all.put(found.spec().name(), (WorkResult.Counts) new ReplicatedWork(
-                        new ObjectStore(catalogue.client(), found, true), what).run(new WorkOperation.Count(), true))));
+                        new ObjectStore(catalogue.client(), found, true), what)
+                        .apply(queue -> queue.run(new WorkOperation.Count(), true)))));
         return all;
     }
 

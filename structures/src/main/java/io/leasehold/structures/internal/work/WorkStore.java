@@ -11,6 +11,11 @@ public interface WorkStore extends Share.Store {
     interface Target {
         /// Runs an operation once. Unless it `waits`, it fails soon at an unreachable node.
         WorkResult run(WorkOperation operation, boolean waits);
+
+        /// Where to settle the jobs that the last operation has received.
+        default Target forReceived() {
+            return this;
+        }
     }
 
     /// Applies `use` to the queue, and again to the next one if it has to be re-created.

@@ -8,6 +8,7 @@ import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
 import io.leasehold.structures.internal.replicated.protocol.Command;
 import io.leasehold.structures.internal.replicated.protocol.Layout;
+import io.leasehold.structures.internal.replicated.protocol.LogPosition;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.replicated.protocol.Request;
 import io.leasehold.structures.internal.replicated.protocol.Response;
@@ -73,8 +74,9 @@ final class LeaderSearchTest implements Pacing {
 
     private Answer write(int bytes) {
         Peers peers = new Peers(new Peers.Seeds(_ -> null, () -> NODES, _ -> null), this::call, clock());
-        return new LeaderSearch(peers, GROUP, 0, true, TimeLimit.fixed(TIMEOUT).start(this, "write"))
-                .send(new Request.Propose(new Command(new UUID(1, 1), 1, 0, 1, new Operation.Write(0, new byte[bytes])))).answer();
+        return new LeaderSearch(peers, GROUP, 0, true, null, TimeLimit.fixed(TIMEOUT).start(this, "write"))
+                .send(new Request.Propose(new Command(new UUID(1, 1), 1, 0, 1, new Operation.Write(0, new byte[bytes]))), LogPosition.NONE)
+                .answer();
     }
 
     @Test

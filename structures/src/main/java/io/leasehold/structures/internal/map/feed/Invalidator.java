@@ -47,9 +47,11 @@ public final class Invalidator {
         do {
             long askedNanos = near.now();
             page = log.apply(position);
+            // A restore from a backup can undo, without an event, a write that a read has seen since the last poll. It begins a new term.
+            boolean isNewTerm = page.next().since().termId() != position.since().termId();
             position = page.next();
             page.events().forEach(event -> near.invalidate(hasher.hashBytesToLong(event.key())));
-            if (page.isGap()) {
+            if (page.isGap() || isNewTerm) {
                 near.followFromNow();
             } else if (page.remaining() == 0) {
                 near.confirm(askedNanos);

@@ -24,8 +24,14 @@ public sealed interface Answer {
     record OtherCluster() implements Answer {
     }
 
+    /// The group's log lacks the entry of the request's [Premise], as after a restore from a backup. The request has changed nothing.
+    record Rewound() implements Answer {
+    }
+
     /// The structure or name does not exist.
     record Missing(String detail) implements Answer {
+
+        public static final Missing GONE = new Missing("it was destroyed, or the cluster was restored from a backup without it");
     }
 
     /// A replica has no room for the operation, which changed nothing.
@@ -140,6 +146,7 @@ public sealed interface Answer {
             case 7 -> new Invalid(in.text());
             case Failed.CODE -> new Failed(in.bool(), in.text());
             case 9 -> new Suspended(in.bool(), in.text());
+            case 10 -> new Rewound();
             case 16 -> new Value(in.i64());
             case 17 -> new Data(in.bytes());
             case 18 -> new Edited(in.list(each -> new Outcome(each.bool(), each.bool(), each.bytes())));
@@ -166,6 +173,7 @@ public sealed interface Answer {
             case Invalid invalid -> out.u8(7).text(invalid.detail);
             case Failed failed -> out.u8(Failed.CODE).bool(failed.mayHaveChanged).text(failed.detail);
             case Suspended suspended -> out.u8(9).bool(suspended.isLogged).text(suspended.reason);
+            case Rewound _ -> out.u8(10);
             case Support support -> out.u8(23).list(support.types, (each, type) -> each.list(type, Encoder::text))
                     .list(support.suspendedGroups, Encoder::i32);
             case Health health -> out.u8(24).list(health.troubles, Encoder::text).bool(health.isSettled).i64(health.syncNanos)

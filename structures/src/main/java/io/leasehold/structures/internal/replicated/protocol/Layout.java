@@ -36,7 +36,7 @@ public record Layout(long cluster, long version, List<Member> members, List<Grou
     /// @param nodes those that it is to have; the first should lead it
     /// @param holders those that may have it now, which includes nodes that it is moving from
     /// @param founders those that it began with
-    /// @param slots how many it has given out
+    /// @param slots above all that it has given out
     public record Group(int id, int replicas, List<Integer> nodes, List<Integer> holders, List<Member> founders, int slots) {
         /// Whether a node that it is to leave may still have it.
         public boolean isMoving() {

@@ -1,7 +1,7 @@
 package io.leasehold.structures.internal.replicated.protocol;
 
-/// Where a structure, or one partition of a map, lies. A group numbers its slots in turn and never reuses one, so a handle never reaches
-/// the successor of a destroyed structure.
+/// Where a structure, or one partition of a map, lies. A group's slots only grow, so a handle never reaches the successor of a destroyed
+/// structure.
 public record Place(int group, int slot) {
     /// Group 0 keeps the members and the names.
     public static final Place CATALOGUE = new Place(0, 0);

@@ -1,16 +1,24 @@
 package io.leasehold.structures.internal.replicated.protocol;
 
 import io.leasehold.structures.ObjectType;
+import java.util.Arrays;
 import java.util.List;
 
-/// A call to a durable node: `version:u8 cluster:i64 group:i32 body`.
+/// A call to a durable node. Version 1 is `1:u8 cluster:i64 group:i32 body`. Version 2 is `2:u8 premise`, followed by version 1.
 ///
 /// @param cluster the id of the cluster that the caller means; 0 for any
-public record Request(long cluster, int group, Body body) {
+public record Request(long cluster, int group, Body body, Premise premise) {
     public static final String PROVIDER = "replication";
     /// The named memory that is the target of all calls.
     public static final String TARGET = "leasehold/replication";
     private static final int VERSION = 1;
+    private static final int WITH_PREMISE = 2;
+    /// How a node of 0.3.0 or earlier refuses a request with a premise.
+    public static final Answer PREMISE_UNKNOWN = new Answer.Invalid("replication protocol 2 is unknown; is it from a later release?");
+
+    public Request(long cluster, int group, Body body) {
+        this(cluster, group, body, Premise.NONE);
+    }
 
     /// What is asked for. Each comment names the [Answer].
     public sealed interface Body {
@@ -29,7 +37,7 @@ public record Request(long cluster, int group, Body body) {
     public record Await(int slot, boolean forRoom) implements Body {
     }
 
-    /// Asks any node what it knows: `Status`.
+    /// Asks any node what it knows: `Status`. The response's time is that of the node's wall clock, or 0 from 0.3.0 and earlier.
     public record Describe() implements Body {
     }
 
@@ -91,12 +99,23 @@ public record Request(long cluster, int group, Body body) {
 
     public static Request decode(byte[] bytes) {
         return Decoder.read(bytes, in -> {
-            int version = in.u8();
+            int first = in.u8();
+            Premise premise = first == WITH_PREMISE ? Premise.decode(in) : Premise.NONE;
+            int version = first == WITH_PREMISE ? in.u8() : first;
             if (version != VERSION) {
                 throw Decoder.unknown("replication protocol", version);
             }
-            return new Request(in.i64(), in.i32(), body(in));
+            return new Request(in.i64(), in.i32(), body(in), premise);
         });
+    }
+
+    /// An encoded request in version 1.
+    public static byte[] withoutPremise(byte[] request) {
+        return request[0] == WITH_PREMISE ? Arrays.copyOfRange(request, 1 + Premise.BYTES, request.length) : request;
+    }
+
+    public boolean hasPremise() {
+        return !premise.equals(Premise.NONE);
     }
 
     private static Body body(Decoder in) {
@@ -121,7 +140,11 @@ public record Request(long cluster, int group, Body body) {
     }
 
     public byte[] encode() {
-        Encoder out = new Encoder().u8(VERSION).i64(cluster).i32(group);
+        Encoder out = new Encoder();
+        if (hasPremise()) {
+            premise.encode(out.u8(WITH_PREMISE));
+        }
+        out.u8(VERSION).i64(cluster).i32(group);
         switch (body) {
             case Propose propose -> propose.command.encode(out.u8(1));
             case Authorise authorise -> out.u8(2).i32(authorise.slot);

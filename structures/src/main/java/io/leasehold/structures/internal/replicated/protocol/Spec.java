@@ -1,6 +1,7 @@
 package io.leasehold.structures.internal.replicated.protocol;
 
 import com.google.common.base.Preconditions;
+import com.google.common.hash.Hashing;
 import io.leasehold.lease.AccessPolicy;
 import io.leasehold.structures.ObjectType;
 import java.nio.charset.StandardCharsets;
@@ -99,6 +100,11 @@ public record Spec(Kind kind, String name, List<String> codecs, long capacity, l
 
     public void encode(Encoder out) {
         out.u8(kind.code).text(name).list(codecs, Encoder::text).i64(capacity).i64(visibilityMicros);
+    }
+
+    /// With a slot, this identifies a structure even after a restore from a backup has given that slot out again.
+    public long fingerprint() {
+        return Hashing.farmHashFingerprint64().hashString(name, StandardCharsets.UTF_8).asLong() + kind.code;
     }
 
     /// What the node's policy is asked about.
