@@ -12,13 +12,15 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 
-/// Judges whether a node can sync, apply and serve. One thread calls [#judge], one each probe, and any may ask.
+/// Judges whether a node can sync, apply, serve and keep time. One thread calls [#judge], one each probe, and any may ask.
 final class Health {
     private static final System.Logger LOG = System.getLogger(Health.class.getName());
     /// A round counts for no more, so that a pause of the whole process is not taken for a hang.
@@ -48,6 +50,8 @@ final class Health {
     // Only the judge uses these.
     private final Stall disk = new Stall();
     private final Stall control = new Stall();
+    private final Stall calls = new Stall();
+    private List<String> lastRemarks = List.of();
     private final Map<Integer, Stalls> byGroup = new HashMap<>();
     private long judgedNanos;
     private long unsettledNanos;
@@ -130,8 +134,10 @@ final class Health {
 
     /// Takes one round.
     ///
+    /// @param clockTrouble what is wrong with the wall clock
+    /// @param cannotCallOut whether members call this node, while most do not respond to it
     /// @throws IOException if Ratis has failed to store a term, which it only logs
-    void judge(List<Vitals> replicas) throws IOException {
+    void judge(List<Vitals> replicas, Optional<String> clockTrouble, boolean cannotCallOut) throws IOException {
         long nowNanos = clock.getAsLong();
         long step = Math.clamp(nowNanos - judgedNanos, 0, STEP_NANOS_MAX);
         judgedNanos = nowNanos;
@@ -152,7 +158,8 @@ final class Health {
         }
         Condition now = new Condition(syncing > limit, observe(control, controlProbes.get(), step) > limit, stalled);
         List<String> damage = replicas.stream().flatMap(replica -> replica.damage().stream()).toList();
-        List<String> troubles = describe(now, damage);
+        List<String> remarks = remark(clockTrouble, calls.observe(cannotCallOut, 0, step) > limit);
+        List<String> troubles = describe(now, Stream.concat(damage.stream(), remarks.stream()).toList());
         unsettledNanos = troubles.isEmpty() ? Math.max(0, unsettledNanos - step) : STALLS_TO_SETTLE * limit;
         if (!now.equals(condition)) {
             LOG.log(now.equals(Condition.WELL) ? Level.INFO : Level.WARNING, "node " + node + (now.equals(Condition.WELL) ? " works again"
@@ -163,13 +170,26 @@ final class Health {
                 replicas.stream().mapToLong(replica -> Math.max(0, replica.committed() - replica.applied())).sum());
     }
 
+    /// Returns the troubles that only a comparison with the other members shows, and logs when they begin and end.
+    private List<String> remark(Optional<String> clockTrouble, boolean cannotCallOut) {
+        List<String> remarks = Stream.concat(clockTrouble.stream(),
+                Stream.of("other members call it, but most do not respond to its own calls; check its firewall and its --members")
+                        .filter(_ -> cannotCallOut)).toList();
+        if (remarks.size() != lastRemarks.size()) {
+            LOG.log(remarks.isEmpty() ? Level.INFO : Level.WARNING, "node " + node + (remarks.isEmpty() ? " is well again"
+                    : " leaves the lead to others: " + String.join("; ", remarks)));
+        }
+        lastRemarks = remarks;
+        return remarks;
+    }
+
     private static long observe(Stall stall, long probes, long stepNanos) {
         return stall.observe(probes % 2 == 1, probes, stepNanos);
     }
 
-    private List<String> describe(Condition now, List<String> damage) {
+    private List<String> describe(Condition now, List<String> others) {
         String limit = timeouts.stall().toMillis() + " ms";
-        List<String> troubles = new ArrayList<>(damage);
+        List<String> troubles = new ArrayList<>(others);
         if (now.isDiskHung()) {
             troubles.add("a sync of the disk has taken more than " + limit);
         } else if (usualSyncNanos > timeouts.election().toNanos()) {

@@ -216,7 +216,7 @@ final class Keeper {
             groups.handOver(group.id(), group.nodes().stream().filter(node -> neighbours.runsObjects(node, group.id())).toList());
         } else if (neighbours.hasRespondedFor(first, RETURN_AFTER)
                 && (structures.objects().isEmpty() || neighbours.runsObjects(first, group.id()))) {
-            groups.handOver(group.id(), List.of(first));
+            groups.handBack(group.id(), first);
         }
     }
 

@@ -21,9 +21,12 @@ import java.util.concurrent.Executor;
 
 /// Serves one principal's request about locks at the leader of the catalogue.
 ///
+/// @param grace how much longer the node grants no lock. It may have been restored from a backup that lacks a hold which still lasts.
 /// @param slow runs what would hold up the connection's thread
-record LockService(String principal, Guard guard, Proposer proposer, Catalogue catalogue, Executor slow) {
+record LockService(String principal, Guard guard, Proposer proposer, Catalogue catalogue, Duration grace, Executor slow) {
     private static final int NAMES_MAX = 256;
+    /// A client waits so long for a leader without running out of time. For a longer grace, it is told that the lock is taken.
+    private static final Duration UNTOLD_GRACE_MAX = Duration.ofSeconds(6);
 
     CompletableFuture<Response> serve(LockRequest request) {
         LockTable table = catalogue.locks();
@@ -32,6 +35,11 @@ record LockService(String principal, Guard guard, Proposer proposer, Catalogue c
             return CompletableFuture.completedFuture(proposer.redirect());
         }
         return switch (request) {
+            case LockRequest.Acquire(String name, _) when grace.isPositive() -> {
+                guard.check(principal, target(name), true);
+                yield proposer.await(() -> false, grace).thenApply(
+                        _ -> grace.compareTo(UNTOLD_GRACE_MAX) > 0 ? new Response(0, table.answer(name, false)) : proposer.redirect());
+            }
             case LockRequest.Acquire(String name, UUID holder) -> propose(target(name),
                     new LockChange.Grant(name, holder, principal, guard.quota(principal).leases(), proposer.timeouts().lockMillis()));
             case LockRequest.Renew(String name, UUID holder, long token) ->

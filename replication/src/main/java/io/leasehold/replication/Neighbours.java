@@ -1,18 +1,22 @@
 package io.leasehold.replication;
 
 import io.leasehold.rdma.internal.shared.Threads;
+import io.leasehold.replication.raft.Groups;
 import io.leasehold.structures.internal.replicated.Checkups;
 import io.leasehold.structures.internal.replicated.Peers;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
+import io.leasehold.structures.internal.replicated.protocol.Layout;
 import io.leasehold.structures.internal.replicated.protocol.Place;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /// What the other members last said of themselves. Thread-safe.
 final class Neighbours {
@@ -20,25 +24,38 @@ final class Neighbours {
     private static final Duration TIMEOUT = Duration.ofSeconds(1);
     /// A node that is starting or busy misses a few polls.
     private static final int MISSES_PER_WARNING = 10;
+    /// A node that lacks the time asks for it so often, and does not wait for the next poll.
+    private static final long CLOCK_RETRY_NANOS = Duration.ofMillis(20).toNanos();
+    /// A member that has never run counts as one of this release when it has stayed away for so long.
+    private static final Duration LATE_START = Duration.ofSeconds(5);
 
     private final int self;
     private final Peers peers;
+    private final WallClocks clocks;
+    private final Supplier<Optional<Groups>> groups;
     private final LongSupplier clock;
+    private final long startNanos;
     private final Map<Integer, Heard> heard = new ConcurrentHashMap<>();
     private final Map<Integer, Integer> misses = new ConcurrentHashMap<>();
     /// The members that have shown to be of a later release than 0.2.0, to which none returns.
     private final Set<Integer> upgraded = ConcurrentHashMap.newKeySet();
     private final Set<Integer> asking = ConcurrentHashMap.newKeySet();
+    private final Set<Integer> askingTime = ConcurrentHashMap.newKeySet();
+    private volatile long timeAskedNanos;
 
     /// @param sinceNanos since when the node has responded each time
     /// @param support empty unless it was asked for
     private record Heard(long roomBytes, long sinceNanos, Optional<Answer.Support> support) {
     }
 
-    Neighbours(int self, Peers peers, LongSupplier clock) {
+    Neighbours(int self, Peers peers, WallClocks clocks, Supplier<Optional<Groups>> groups, LongSupplier clock) {
         this.self = self;
         this.peers = peers;
+        this.clocks = clocks;
+        this.groups = groups;
         this.clock = clock;
+        startNanos = clock.getAsLong();
+        timeAskedNanos = startNanos - CLOCK_RETRY_NANOS;
     }
 
     /// Asks the other members in the background.
@@ -56,9 +73,18 @@ final class Neighbours {
         }
     }
 
+    /// Founders compare their clocks before they know their cluster's id, and learn that at different moments.
+    private Optional<Answer.Status> describe(int node) {
+        long askedNanos = clock.getAsLong();
+        Optional<Peers.Report> report = peers.describeWithClock(node, TIMEOUT);
+        report.filter(said -> said.status().cluster() == 0 || said.status().cluster() == peers.cluster())
+                .ifPresent(said -> clocks.note(node, said.wallMicros(), askedNanos));
+        return report.map(Peers.Report::status).filter(said -> said.cluster() == peers.cluster());
+    }
+
     private void ask(int node, boolean aboutObjects) {
         try {
-            Optional<Answer.Status> status = peers.describe(node, TIMEOUT).filter(said -> said.cluster() == peers.cluster());
+            Optional<Answer.Status> status = describe(node);
             Heard before = heard.get(node);
             if (status.isPresent()) {
                 misses.remove(node);
@@ -79,6 +105,53 @@ final class Neighbours {
         } finally {
             asking.remove(node);
         }
+    }
+
+    private List<Integer> voters() {
+        return groups.get().map(all -> all.voters(Place.CATALOGUE.group())).orElse(List.of());
+    }
+
+    /// See [WallClocks#majorityMicros]. It asks for the clocks that it lacks, since the keeper polls only when all groups have loaded.
+    OptionalLong majorityMicros() {
+        List<Integer> voters = voters();
+        OptionalLong time = clocks.majorityMicros(voters);
+        if (time.isEmpty() && clock.getAsLong() - timeAskedNanos >= CLOCK_RETRY_NANOS) {
+            timeAskedNanos = clock.getAsLong();
+            voters.stream().filter(node -> node != self && !clocks.hasRead(node) && askingTime.add(node))
+                    .forEach(node -> Threads.virtual("leasehold-neighbour").start(() -> askTime(node)));
+        }
+        return time;
+    }
+
+    private void askTime(int node) {
+        try {
+            Optional<Answer.Status> _ = describe(node);
+        } catch (IllegalStateException _) {
+            // This node is closing.
+        } finally {
+            askingTime.remove(node);
+        }
+    }
+
+    /// Says so if this node's wall clock is wrong.
+    Optional<String> clockTrouble() {
+        return clocks.trouble(voters());
+    }
+
+    /// Whether a leader calls this node, while most members do not respond to it.
+    boolean cannotCallOut() {
+        List<Integer> voters = voters();
+        return !voters.isEmpty() && 2 * voters.stream().filter(misses::containsKey).count() >= voters.size()
+                && groups.get().filter(Groups::isFollowing).isPresent();
+    }
+
+    /// Whether all members are known to be later than 0.3.0, which would stop at the id of a term.
+    boolean areAllCurrent() {
+        Layout layout = peers.layout();
+        boolean isLate = clock.getAsLong() - startNanos > LATE_START.toNanos();
+        return groups.get().map(all -> all.proposer(Place.CATALOGUE.group())).filter(one -> !one.replica().history().isEmpty()).isPresent()
+                || (layout.cluster() != 0 && layout.members().stream().allMatch(member -> member.node() == self
+                        || clocks.hasRead(member.node()) || (isLate && member.directory() == 0 && !clocks.abstains(member.node()))));
     }
 
     boolean missesAny() {

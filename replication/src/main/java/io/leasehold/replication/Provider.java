@@ -24,6 +24,7 @@ import io.leasehold.structures.internal.replicated.protocol.Answer;
 import io.leasehold.structures.internal.replicated.protocol.Command;
 import io.leasehold.structures.internal.replicated.protocol.Encoder;
 import io.leasehold.structures.internal.replicated.protocol.LockRequest;
+import io.leasehold.structures.internal.replicated.protocol.LogPosition;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.replicated.protocol.Place;
 import io.leasehold.structures.internal.replicated.protocol.Request;
@@ -51,8 +52,7 @@ final class Provider implements CallProvider, StreamHandler, IncomingStreams.Ser
     private final ReplicaQuotas quotas;
     private final ObjectHost objects;
     private final DataDirectory data;
-    private final Supplier<@Nullable Groups> groups;
-    private final Supplier<Answer.Status> status;
+    private final Host host;
     private final Health health;
     private final Exports exports;
     private final IncomingStreams streams;
@@ -67,15 +67,28 @@ final class Provider implements CallProvider, StreamHandler, IncomingStreams.Ser
     private record Origin(String principal, int bytes, boolean mayBlock) {
     }
 
-    /// @param groups gives `null` until the node has joined its cluster
-    Provider(Guard guard, ReplicaQuotas quotas, ObjectHost objects, DataDirectory data, Supplier<@Nullable Groups> groups,
-            Supplier<Answer.Status> status, Health health, LongSupplier clock) {
+    /// The node that it serves for.
+    interface Host {
+
+        /// `null` until the node has joined its cluster.
+        @Nullable Groups groups();
+
+        /// The response to [Request.Describe].
+        Response describe();
+
+        /// See [Admission#takesMessageOf].
+        boolean takesMessageOf(long cluster);
+
+        /// See [LockService].
+        Duration lockGrace();
+    }
+
+    Provider(Guard guard, ReplicaQuotas quotas, ObjectHost objects, DataDirectory data, Host host, Health health, LongSupplier clock) {
         this.guard = guard;
         this.quotas = quotas;
         this.objects = objects;
         this.data = data;
-        this.groups = groups;
-        this.status = status;
+        this.host = host;
         this.health = health;
         exports = new Exports(guard, raftThreads);
         streams = new IncomingStreams(data.identity().node(), this, clock);
@@ -114,7 +127,7 @@ final class Provider implements CallProvider, StreamHandler, IncomingStreams.Ser
 
     @Override
     public void onHangUp(int node) {
-        Groups all = groups.get();
+        Groups all = host.groups();
         if (all != null) {
             all.suspect(node);
         }
@@ -128,7 +141,9 @@ final class Provider implements CallProvider, StreamHandler, IncomingStreams.Ser
             return CompletableFuture.completedFuture(new Response(0, new Answer.Invalid(String.valueOf(e.getMessage()))).encode());
         }
         CompletableFuture<Response> response = serve(new Origin(principal, bytes.length, mayBlock), request);
-        CompletableFuture<byte[]> encoded = response.thenApply(Response::encode);
+        boolean tellsPosition = request.hasPremise();
+        int group = request.group();
+        CompletableFuture<byte[]> encoded = response.thenApply(one -> (tellsPosition ? one.at(positionIn(group)) : one).encode());
         if (!encoded.isDone()) {
             // A dependent stage does not pass a cancellation back.
             CompletableFuture<byte[]> _ = encoded.whenComplete((_, _) -> response.cancel(false));
@@ -141,14 +156,20 @@ final class Provider implements CallProvider, StreamHandler, IncomingStreams.Ser
         return data.identity().cluster();
     }
 
+    private LogPosition positionIn(int group) {
+        Groups all = host.groups();
+        Proposer proposer = all == null ? null : all.proposer(group);
+        return proposer == null ? LogPosition.NONE : proposer.replica().history().last();
+    }
+
     private CompletableFuture<Response> serve(Origin call, Request request) {
         long cluster = data.identity().cluster();
         if (request.cluster() != 0 && cluster != 0 && request.cluster() != cluster) {
             return now(new Answer.OtherCluster());
         }
-        Groups all = groups.get();
+        Groups all = host.groups();
         if (request.body() instanceof Request.Describe) {
-            return now(status.get());
+            return CompletableFuture.completedFuture(host.describe());
         }
         if (request.body() instanceof Request.Checkup) {
             return now(health.report());
@@ -158,8 +179,8 @@ final class Provider implements CallProvider, StreamHandler, IncomingStreams.Ser
         }
         if (all != null && request.body() instanceof Request.Raft raft) {
             guard.check(call.principal(), Guard.RAFT, true);
-            return call.mayBlock() ? receive(all, request.group(), raft)
-                    : CompletableFuture.completedFuture(raft).thenComposeAsync(one -> receive(all, request.group(), one), raftThreads);
+            return call.mayBlock() ? receive(all, request, raft)
+                    : CompletableFuture.completedFuture(raft).thenComposeAsync(one -> receive(all, request, one), raftThreads);
         }
         Proposer proposer = all == null ? null : all.proposer(request.group());
         if (all == null || proposer == null) {
@@ -175,9 +196,12 @@ final class Provider implements CallProvider, StreamHandler, IncomingStreams.Ser
                 : onStructure(call, request, proposer, all.catalogue());
     }
 
-    private static CompletableFuture<Response> receive(Groups all, int group, Request.Raft raft) {
+    private CompletableFuture<Response> receive(Groups all, Request request, Request.Raft raft) {
         try {
-            return all.receive(group, raft)
+            if (!host.takesMessageOf(request.cluster())) {
+                return now(new Answer.Invalid("this node does not know the sender to be of its cluster"));
+            }
+            return all.receive(request.group(), raft)
                     .handle((reply, failure) -> new Response(0, failure == null ? new Answer.Data(reply) : refusal(failure)));
         } catch (IOException | RuntimeException e) {
             return now(refusal(e));
@@ -196,7 +220,7 @@ final class Provider implements CallProvider, StreamHandler, IncomingStreams.Ser
                     new Answer.Data(new Encoder().list(catalogue.demands(), (out, demand) -> demand.encode(out)).toBytes())), raftThreads));
         }
         if (request.body() instanceof Request.OnLocks(LockRequest asked)) {
-            return new LockService(call.principal(), guard, proposer, catalogue, raftThreads).serve(asked);
+            return new LockService(call.principal(), guard, proposer, catalogue, host.lockGrace(), raftThreads).serve(asked);
         }
         if (request.body() instanceof Request.Names(String after)) {
             // A policy may refuse most of many names, and the connection's thread must not ask it about all.
@@ -256,7 +280,13 @@ final class Provider implements CallProvider, StreamHandler, IncomingStreams.Ser
             // Unless it is destroyed, this node's copy of the catalogue has yet to catch up.
             return catalogue.isDestroyed(place) ? destroyed() : CompletableFuture.completedFuture(proposer.redirect());
         }
+        if (request.premise().structure() != 0 && request.premise().structure() != spec.fingerprint()) {
+            return destroyed();
+        }
         guard.check(call.principal(), spec.target(), request.body() instanceof Request.Propose(Command one) && !one.operation().isQuery());
+        if (!proposer.replica().history().has(request.premise().since())) {
+            return proposer.refute(request.premise().since(), slot, spec);
+        }
         if (request.body() instanceof Request.Query
                 || (request.body() instanceof Request.Propose(Command one) && one.operation() instanceof Operation.OnObject)) {
             return onObject(call, request.body(), proposer, slot, spec);
@@ -298,13 +328,13 @@ final class Provider implements CallProvider, StreamHandler, IncomingStreams.Ser
             guard.checkChange(call.principal(), spec.target(), load);
             int bytes = load.bytes().length;
             return !objects.hasRoomFor(bytes) || quotas.refuses(call.principal(), load, bytes) ? now(new Answer.Full())
-                    : ifUpgraded(Objects.requireNonNull(groups.get()), () -> proposer.propose(command, spec, call.bytes()));
+                    : ifUpgraded(Objects.requireNonNull(host.groups()), () -> proposer.propose(command, spec, call.bytes()));
         }
         return proposer.query((Request.Query) body, spec);
     }
 
     private static CompletableFuture<Response> destroyed() {
-        return now(new Answer.Missing("it was destroyed"));
+        return now(Answer.Missing.GONE);
     }
 
     private static CompletableFuture<Response> now(Answer answer) {

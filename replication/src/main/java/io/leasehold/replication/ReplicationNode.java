@@ -6,6 +6,7 @@ import com.google.common.base.Throwables;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.DurableNode;
+import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.NodeSettings;
@@ -32,6 +33,7 @@ import io.leasehold.structures.internal.replicated.Peers;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
 import io.leasehold.structures.internal.replicated.protocol.Layout;
 import io.leasehold.structures.internal.replicated.protocol.Request;
+import io.leasehold.structures.internal.replicated.protocol.Response;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
 import io.leasehold.structures.internal.retry.Pacing;
 import io.leasehold.structures.internal.retry.SystemSources;
@@ -80,7 +82,9 @@ public final class ReplicationNode implements DurableNode {
     private final Health health;
     private final Activity activity;
     private final RandomGenerator random;
-    private final InstantSource wallClock;
+    private final WallClocks clocks;
+    /// When the node may grant locks.
+    private final long graceEndNanos;
     private final DataDirectory data;
     private final ObjectHost objects;
     private final Guard guard;
@@ -95,6 +99,7 @@ public final class ReplicationNode implements DurableNode {
     private volatile boolean areSessionsClosed;
     private volatile @Nullable Tables tables;
     private volatile @Nullable Peers peers;
+    private volatile @Nullable Admission admission;
     private volatile @Nullable Groups groups;
     private volatile @Nullable Throwable failure;
 
@@ -115,6 +120,30 @@ public final class ReplicationNode implements DurableNode {
         }
     }
 
+    private final class Served implements Provider.Host {
+
+        @Override
+        public @Nullable Groups groups() {
+            return groups;
+        }
+
+        @Override
+        public Response describe() {
+            Answer.Status status = status();
+            return new Response(clocks.ownMicros(), status);
+        }
+
+        @Override
+        public boolean takesMessageOf(long cluster) {
+            return Objects.requireNonNull(admission).takesMessageOf(cluster);
+        }
+
+        @Override
+        public Duration lockGrace() {
+            return Duration.ofNanos(graceEndNanos - options.clock().getAsLong());
+        }
+    }
+
     private ReplicationNode(NodeOptions options, NodeSettings settings, DataDirectory data, InstantSource wallClock,
             RandomGenerator random) {
         tls = settings.tls();
@@ -124,13 +153,16 @@ public final class ReplicationNode implements DurableNode {
         activity = new Activity(options.clock());
         this.options = options;
         this.data = data;
-        this.wallClock = wallClock;
+        clocks = new WallClocks(options.node(), wallClock, options.clock());
+        // An embedded node listens where no client of its last run can have found it.
+        boolean isEmbedded = options.device().port() == 0 && options.device().host().equals("127.0.0.1");
+        graceEndNanos = options.clock().getAsLong() + (data.identity().hasJoined() && !isEmbedded ? timeouts.lockGrace().toNanos() : 0);
         this.random = random;
         objects = ObjectHost.load(options.clock());
         guard = new Guard(options.policy(), ReservedNames.APPLIER_PREFIX + new UUID(random.nextLong(), random.nextLong()),
                 tls.authenticates());
-        provider = new Provider(guard, new ReplicaQuotas(guard, () -> groups, options.clock()), objects, data, () -> groups, this::status,
-                health, options.clock());
+        provider = new Provider(guard, new ReplicaQuotas(guard, () -> groups, options.clock()), objects, data, new Served(), health,
+                options.clock());
         node = MemoryNode.startDurable(options.withPolicy(guard), settings, provider);
         closers.push(data::close);
         closers.push(node::close);
@@ -191,18 +223,20 @@ public final class ReplicationNode implements DurableNode {
         peers = others;
         others.bindTo(data.identity().cluster());
         ClusterClient client = new ClusterClient(others, TimeLimit.fixed(timeouts.stall()), pacing, random);
-        Neighbours neighbours = new Neighbours(self, others, options.clock());
+        Neighbours neighbours = new Neighbours(self, others, clocks, () -> Optional.ofNullable(groups), options.clock());
         Admission admission = new Admission(data, client, members, members.isEmpty()
                 ? new HostPort(node.advertisedAddress().host(), OptionalInt.of(node.advertisedAddress().port())).text()
                         : members.get(self));
-        Surroundings surroundings = new Surroundings(memory, objects, options.clock(), wallClock, random,
+        this.admission = admission;
+        Surroundings surroundings = new Surroundings(memory, objects, options.clock(), neighbours::majorityMicros, random,
                 group -> Math.min(roomBytes(), neighbours.roomBytes(group)), timeouts,
-                () -> neighbours.mayIncludeEarlierRelease() ? Entry.Authorise.USUAL_MILLIS : timeouts.authorityMillis(), health::condition,
+                () -> neighbours.mayIncludeEarlierRelease() ? Entry.Authorise.USUAL_MILLIS : timeouts.authorityMillis(),
+                neighbours::areAllCurrent, health::condition, activity, this::fail);
+        Watchdog watchdog = new Watchdog(data, () -> Optional.ofNullable(groups), neighbours, health, timeouts, options.clock(),
                 activity, this::fail);
-        Watchdog watchdog = new Watchdog(data, () -> Optional.ofNullable(groups), health, timeouts, options.clock(), activity,
-                this::fail);
         watchdog.start(this::isControlThreadResponding);
         closers.push(watchdog::close);
+        admission.requireNoOriginal(address -> isOriginalAt(address, own.get()));
         if (data.identity().hasJoined()) {
             admission.requireOwnCluster();
             Groups _ = startGroups(others, surroundings);
@@ -219,6 +253,18 @@ public final class ReplicationNode implements DurableNode {
                 fail(cause);
             }
         });
+    }
+
+    private boolean isOriginalAt(String address, Session own) {
+        try {
+            Session other = own.companion(address);
+            return other.epoch() != own.epoch() && other.nodes().equals(own.nodes()) && other.isDurable()
+                    && new Peers(new Peers.Seeds(own::companion, own::nodes, _ -> other), options.clock())
+                            .describe(options.node(), timeouts.stall()).filter(said -> said.cluster() == data.identity().cluster())
+                            .isPresent();
+        } catch (LeaseException _) {
+            return false;
+        }
     }
 
     /// The listed address comes first, as among [Peers.Seeds].
@@ -308,7 +354,7 @@ public final class ReplicationNode implements DurableNode {
         Peers others = peers;
         if (all != null && others != null) {
             // The keeper learns it only in its next round, and a client that has just changed the members must see that.
-            others.learn(all.catalogue().layout());
+            others.adopt(all.catalogue().layout());
         }
         return new Answer.Status(data.identity().cluster(), roomBytes(), others == null ? Layout.UNFOUNDED : others.layout(),
                 all == null ? List.of() : all.progress());

@@ -32,6 +32,7 @@ final class Watchdog implements AutoCloseable {
 
     private final DataDirectory data;
     private final Supplier<Optional<Groups>> groups;
+    private final Neighbours neighbours;
     private final Health health;
     private final Activity activity;
     private final Timeouts timeouts;
@@ -40,11 +41,12 @@ final class Watchdog implements AutoCloseable {
     private final CountDownLatch closed = new CountDownLatch(1);
     private long syncRounds;
 
-    Watchdog(DataDirectory data, Supplier<Optional<Groups>> groups, Health health, Timeouts timeouts, LongSupplier clock,
-            Activity activity, Consumer<Throwable> onFailure) {
+    Watchdog(DataDirectory data, Supplier<Optional<Groups>> groups, Neighbours neighbours, Health health, Timeouts timeouts,
+            LongSupplier clock, Activity activity, Consumer<Throwable> onFailure) {
         this.activity = activity;
         this.data = data;
         this.groups = groups;
+        this.neighbours = neighbours;
         this.health = health;
         this.timeouts = timeouts;
         this.clock = clock;
@@ -78,7 +80,7 @@ final class Watchdog implements AutoCloseable {
 
     private void judge() throws IOException {
         boolean _ = health.isProbing() || activity.rest(IDLE_REST);
-        health.judge(groups.get().map(Groups::vitals).orElse(List.of()));
+        health.judge(groups.get().map(Groups::vitals).orElse(List.of()), neighbours.clockTrouble(), neighbours.cannotCallOut());
         if (health.needsWatching()) {
             activity.note();
         }

@@ -204,10 +204,10 @@ final class DataDirectoryTest {
 
         unpack();
         assertThatThrownBy(() -> DurableNode.start(NODE.withNode(1), data, List.of())).hasMessageContaining("belongs to node 0");
-        String later = "format=3\n";
+        String later = "format=4\n";
         Files.writeString(data.resolve("identity"), "%scrc32c=%08x%n".formatted(later,
                 Hashing.crc32c().hashString(later, StandardCharsets.UTF_8).asInt()));
-        assertThatThrownBy(this::open).hasMessageContaining("it has format 3");
+        assertThatThrownBy(this::open).hasMessageContaining("it has format 4");
     }
 
     private Jvm node(int port) {

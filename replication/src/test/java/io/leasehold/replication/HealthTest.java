@@ -10,6 +10,7 @@ import io.leasehold.replication.raft.Vitals;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.LongFunction;
 import org.junit.jupiter.api.Test;
 
@@ -27,7 +28,7 @@ final class HealthTest {
     private void pass(int rounds, LongFunction<Vitals> byRound) throws IOException {
         for (int round = 0; round < rounds; round++) {
             nanos += ROUND_NANOS;
-            health.judge(List.of(byRound.apply(round)));
+            health.judge(List.of(byRound.apply(round)), Optional.empty(), false);
         }
     }
 

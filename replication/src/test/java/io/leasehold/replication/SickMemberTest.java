@@ -218,8 +218,8 @@ final class SickMemberTest {
             Leasehold client = cluster.connect();
             map(client, 1).put(0, new byte[1]);
             ClusterClient raw = TestCluster.raw(client.session());
-            raw.peers().describe(0, LONG).ifPresent(status -> raw.peers().adopt(status.layout()));
-            Answer answer = raw.ask(GROUP, new Request.Authorise(0), raw.begin("test")).response().answer();
+            int slot = raw.onCatalogue(new Operation.Find("map"), raw.begin("test")).structure().orElseThrow().places().getFirst().slot();
+            Answer answer = raw.ask(GROUP, new Request.Authorise(slot), raw.begin("test")).response().answer();
             assertThat(Duration.ofNanos(((Answer.Authority) answer).remainingNanos()))
                     .isBetween(Duration.ofSeconds(1), Duration.ofSeconds(28));
         }

@@ -2,6 +2,8 @@ package io.leasehold.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.io.MoreFiles;
+import com.google.common.io.RecursiveDeleteOption;
 import io.leasehold.lease.DurableNode;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.NodeSettings;
@@ -14,14 +16,20 @@ import io.leasehold.structures.internal.retry.SystemSources;
 import io.leasehold.structures.internal.retry.TimeLimit;
 import io.leasehold.testkit.Await;
 import io.leasehold.testsupport.Ports;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntConsumer;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -74,7 +82,13 @@ public final class TestCluster implements AutoCloseable {
     }
 
     public DurableNode start(int node) {
-        DurableNode started = DurableNode.start(options(node), settings.apply(node), directory(node), addresses);
+        return start(node, addresses, InstantSource.system());
+    }
+
+    /// Starts a node with its own list of members and its own wall clock.
+    DurableNode start(int node, List<String> members, InstantSource wallClock) {
+        DurableNode started = ReplicationNode.start(options(node), settings.apply(node), directory(node), List.copyOf(members), wallClock,
+                new SecureRandom());
         nodes.put(node, started);
         return started;
     }
@@ -88,9 +102,44 @@ public final class TestCluster implements AutoCloseable {
     }
 
     public void restartAll() {
+        restartAll(_ -> { });
+    }
+
+    /// Restarts all nodes, and copies their directories while they are down.
+    void backUp() {
+        restartAll(node -> copy(directory(node), root.resolve("backup-" + node)));
+    }
+
+    /// Restarts all nodes from those copies.
+    void restore() {
+        restartAll(node -> copy(root.resolve("backup-" + node), directory(node)));
+    }
+
+    /// Starts a node that is down from its copy.
+    void restore(int node) {
+        copy(root.resolve("backup-" + node), directory(node));
+        start(node);
+    }
+
+    private void restartAll(IntConsumer meanwhile) {
         List<Integer> all = List.copyOf(nodes.keySet());
         all.forEach(this::stop);
+        all.forEach(meanwhile::accept);
         all.parallelStream().forEach(this::start);
+    }
+
+    static void copy(Path from, Path to) {
+        try (Stream<Path> files = Files.walk(from)) {
+            if (Files.exists(to)) {
+                MoreFiles.deleteRecursively(to, RecursiveDeleteOption.ALLOW_INSECURE);
+            }
+            Files.createDirectories(to.getParent());
+            for (Path file : files.toList()) {
+                Files.copy(file, to.resolve(from.relativize(file)));
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     public Leasehold connect() {

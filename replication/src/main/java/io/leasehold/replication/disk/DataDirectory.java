@@ -49,7 +49,8 @@ public final class DataDirectory implements AutoCloseable {
         this.identity = identity;
     }
 
-    /// Locks and checks a directory, and creates it if it is missing or empty. It repairs what a crash has left, and migrates format 1.
+    /// Locks and checks a directory, and creates it if it is missing or empty. It repairs what a crash has left, and migrates earlier
+    /// formats.
     ///
     /// @throws UncheckedIOException if the node cannot use it
     public static DataDirectory open(Path path, int node, RandomGenerator random) {
@@ -133,7 +134,8 @@ public final class DataDirectory implements AutoCloseable {
 
     private static Identity check(Path root, int node, RandomGenerator random) throws IOException {
         if (!Files.exists(root.resolve(IDENTITY))) {
-            write(root, new Identity(Identity.FORMAT, node, random.nextLong(1, Long.MAX_VALUE), 0, -1, List.of(), List.of(), List.of()));
+            write(root, new Identity(Identity.FORMAT, node, random.nextLong(1, Long.MAX_VALUE), 0, -1, List.of(), List.of(), List.of(),
+                    ""));
             sync(parentOf(root));
         }
         Identity identity = read(root);

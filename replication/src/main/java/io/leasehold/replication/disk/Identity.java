@@ -20,9 +20,11 @@ import java.util.stream.Stream;
 /// @param founders the nodes with which this one began the catalogue's group; empty if it joined later
 /// @param groups those whose logs must be there
 /// @param forgotten the groups of which it has deleted a replica, and with that its votes, while they went on elsewhere
+/// @param address at which it has last run as one of several members; empty if it has not
 public record Identity(int format, int node, long directory, long cluster, long generation, List<Integer> founders, List<Integer> groups,
-        List<Integer> forgotten) {
-    static final int FORMAT = 2;
+        List<Integer> forgotten, String address) {
+    /// Format 3 may have the address here, and the ids of terms in its logs and snapshots. It is otherwise format 2.
+    static final int FORMAT = 3;
     static final int FORMAT_WITHOUT_WATERMARKS = 1;
     private static final String CHECK = "crc32c=";
 
@@ -31,32 +33,37 @@ public record Identity(int format, int node, long directory, long cluster, long 
     }
 
     public Identity asFounder(List<Integer> all) {
-        return new Identity(format, node, directory, cluster, 0, all, groups, forgotten);
+        return new Identity(format, node, directory, cluster, 0, all, groups, forgotten, address);
     }
 
     public Identity inCluster(long id, long memberGeneration) {
-        return new Identity(format, node, directory, id, memberGeneration, founders, groups, forgotten);
+        return new Identity(format, node, directory, id, memberGeneration, founders, groups, forgotten, address);
     }
 
     public Identity withGroup(int group, boolean isThere) {
         return new Identity(format, node, directory, cluster, generation, founders,
                 Stream.concat(groups.stream().filter(other -> other != group), isThere ? Stream.of(group) : Stream.of()).sorted().toList(),
-                forgotten);
+                forgotten, address);
     }
 
     public Identity forgetting(int group) {
         return new Identity(format, node, directory, cluster, generation, founders, withGroup(group, false).groups,
-                Stream.concat(forgotten.stream(), Stream.of(group)).distinct().sorted().toList());
+                Stream.concat(forgotten.stream(), Stream.of(group)).distinct().sorted().toList(), address);
+    }
+
+    public Identity at(String listed) {
+        return new Identity(format, node, directory, cluster, generation, founders, groups, forgotten, listed);
     }
 
     Identity inCurrentFormat() {
-        return new Identity(FORMAT, node, directory, cluster, generation, founders, groups, forgotten);
+        return new Identity(FORMAT, node, directory, cluster, generation, founders, groups, forgotten, address);
     }
 
     String text() {
         String lines = "format=" + format + "\nnode=" + node + "\ndirectory=" + directory + "\ncluster=" + cluster + "\ngeneration="
                 + generation + "\nfounders=" + text(founders) + "\ngroups=" + text(groups) + "\n"
-                + (forgotten.isEmpty() ? "" : "forgotten=" + text(forgotten) + "\n");
+                + (forgotten.isEmpty() ? "" : "forgotten=" + text(forgotten) + "\n")
+                + (address.isEmpty() ? "" : "address=" + address + "\n");
         return lines + CHECK + check(lines) + "\n";
     }
 
@@ -83,7 +90,7 @@ public record Identity(int format, int node, long directory, long cluster, long 
                 .orElseThrow(() -> new IOException("it has format " + value.apply("format") + ", and this release reads up to " + FORMAT));
         return new Identity(format, Integer.parseInt(value.apply("node")), Long.parseLong(value.apply("directory")),
                 Long.parseLong(value.apply("cluster")), Long.parseLong(value.apply("generation")), numbers(value.apply("founders")),
-                numbers(value.apply("groups")), numbers(value.apply("forgotten")));
+                numbers(value.apply("groups")), numbers(value.apply("forgotten")), value.apply("address"));
     }
 
     private static List<Integer> numbers(String text) {

@@ -71,6 +71,7 @@ public final class Groups implements AutoCloseable {
     private final DataDirectory data;
     private final Peers peers;
     private final Surroundings node;
+    private final Successors successors;
     private final RaftServer server;
     private final ClientId client = ClientId.randomId();
     private final AtomicLong calls = new AtomicLong();
@@ -89,6 +90,7 @@ public final class Groups implements AutoCloseable {
         this.data = data;
         this.peers = peers;
         this.node = node;
+        successors = new Successors(data.identity().node(), peers, node.timeouts(), node.clock());
         try {
             server = RaftServer.newBuilder().setServerId(Names.peer(data.identity().node(), data.identity().generation()))
                     .setProperties(Settings.of(GroupFiles.all(data.root()), node.timeouts()))
@@ -188,8 +190,11 @@ public final class Groups implements AutoCloseable {
         if (one == null) {
             throw new IOException("this node runs no replica of group " + group);
         }
-        return call.method() == Transport.VACANCY ? CompletableFuture.completedFuture(one.vacancy().judge(call.message()))
-                : one.inbox().receive(call);
+        return switch (call.method()) {
+            case Transport.VACANCY -> CompletableFuture.completedFuture(one.vacancy().judge(call.message()));
+            case Transport.CALL_OUT -> CompletableFuture.completedFuture(successors.callOut(call.message(), voters(group)));
+            default -> one.inbox().receive(call);
+        };
     }
 
     private @Nullable Running listening(int group) {
@@ -216,8 +221,24 @@ public final class Groups implements AutoCloseable {
         return new TreeMap<>(running).values().stream().map(one -> {
             DivisionInfo role = one.division().getInfo();
             return new Answer.Progress(one.group(), Names.node(role.getLeaderId()), role.getCurrentTerm(), role.getLastAppliedIndex(),
-                    one.storedBytes(), members(one).stream().map(Names::node).sorted().toList());
+                    one.storedBytes(), nodesOf(one));
         }).toList();
+    }
+
+    /// The nodes that a group consists of, as far as this node knows; none if it has no replica.
+    public List<Integer> voters(int group) {
+        Running one = running.get(group);
+        return one == null ? List.of() : nodesOf(one);
+    }
+
+    private static List<Integer> nodesOf(Running one) {
+        return members(one).stream().map(Names::node).sorted().toList();
+    }
+
+    /// Whether a leader on another node calls this one.
+    public boolean isFollowing() {
+        return running.values().stream().map(one -> one.division().getInfo())
+                .anyMatch(role -> role.isFollower() && role.getLeaderId() != null);
     }
 
     /// It waits for nothing, whatever the disk does.
@@ -387,10 +408,19 @@ public final class Groups implements AutoCloseable {
         long committed = one.division().getRaftLog().getLastCommittedIndex();
         if (!near.isEmpty()) {
             begin(group, () -> {
-                int next = Successors.choose(peers, group, near, committed, node.timeouts().election())
+                int next = successors.choose(group, near, committed)
                         .orElseThrow(() -> new IOException("none of the nodes " + near + " is ready to lead"));
-                return transfer(group, upToDate.get(next));
+                RaftClientReply reply = transfer(group, upToDate.get(next));
+                successors.noteHandOver(next, reply.isSuccess());
+                return reply;
             });
+        }
+    }
+
+    /// As [#handOver], for a group that works where it is. It leaves a node alone for a while after a hand-over to that has failed.
+    public void handBack(int group, int first) {
+        if (!successors.isBackingOff(first)) {
+            handOver(group, List.of(first));
         }
     }
 
@@ -414,8 +444,7 @@ public final class Groups implements AutoCloseable {
     /// Lets time pass in the groups that this node leads, and takes the snapshots that are due in all.
     public void tick() {
         running.values().forEach(Running::tick);
-        long soonMicros = node.wallMicros() + SOON_MICROS;
-        if (running.values().stream().anyMatch(one -> one.hasWork(soonMicros) || !isIdle(one.group()))) {
+        if (running.values().stream().anyMatch(one -> one.hasWork(SOON_MICROS) || !isIdle(one.group()))) {
             node.activity().note();
         }
         Settings.hurry(server.getProperties(), node.timeouts(), node.clock().getAsLong() - startedNanos < HURRY.toNanos());

@@ -12,7 +12,9 @@ import io.leasehold.replication.state.Structures;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
 import io.leasehold.structures.internal.replicated.protocol.Command;
 import io.leasehold.structures.internal.replicated.protocol.Encoder;
+import io.leasehold.structures.internal.replicated.protocol.LogPosition;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
+import io.leasehold.structures.internal.replicated.protocol.Place;
 import io.leasehold.structures.internal.replicated.protocol.Request;
 import io.leasehold.structures.internal.replicated.protocol.Response;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
@@ -26,9 +28,11 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftClientRequest;
@@ -42,6 +46,9 @@ import org.jspecify.annotations.Nullable;
 public final class Proposer {
     private static final System.Logger LOG = System.getLogger(Proposer.class.getName());
     private static final Duration WATCH_TIMEOUT = Duration.ofSeconds(1);
+    private static final long CLOCK_POLL_NANOS = 1_000_000;
+    /// A log that is ahead of the wall clocks gets an entry so often while a timer runs.
+    private static final long NOTE_MICROS = 5_000_000;
     private static final long LINGER_NANOS_MAX = 20_000_000;
     /// What an item may take in an entry besides its request: the structure that it attaches.
     private static final int ITEM_BYTES = 1 << 10;
@@ -52,11 +59,14 @@ public final class Proposer {
     private final Replica replica;
     private final Surroundings node;
     private final Gate gate;
+    private final LogClock time;
     private final LockExpiry lockExpiry;
     private final ClientId client = ClientId.randomId();
     private final Backlog<Pending> backlog = new Backlog<>(Settings.ENTRY_BYTES);
     private final Thread thread;
     private long calls;
+    /// The last term whose id this node has logged.
+    private long namedTerm;
     /// The next authority, which queries do not wait for. Two threads may each ask for one.
     private volatile Future<?> renewal = CompletableFuture.completedFuture(null);
     private volatile boolean isClosed;
@@ -80,6 +90,7 @@ public final class Proposer {
         this.replica = replica;
         this.node = node;
         gate = new Gate(replica, node.clock());
+        time = new LogClock(node.majorityMicros(), replica::timeMicros, node.clock());
         lockExpiry = new LockExpiry(node.clock());
         thread = Threads.daemon("leasehold-proposer-" + group).unstarted(this::run);
     }
@@ -107,6 +118,15 @@ public final class Proposer {
     /// @param bytes about how long it is
     public CompletableFuture<Response> propose(Command command, @Nullable Spec spec, int bytes) {
         return enqueue(command.slot(), spec, new Entry.Run(command), bytes);
+    }
+
+    /// Responds to a request that relies on an entry which this replica lacks. The replica may just lag, so it commits an entry first.
+    public CompletableFuture<Response> refute(LogPosition since, int slot, Spec spec) {
+        return propose(Command.repeatable(slot, new Operation.Count()), spec, 0).thenApply(response -> switch (response.answer()) {
+            case Answer.Value _ when !replica.history().has(since) -> new Response(response.timeMicros(), new Answer.Rewound());
+            case Answer.Value _, Answer.Unsure _ -> redirect();
+            default -> response;
+        });
     }
 
     /// Logs and applies a change of the catalogue's locks.
@@ -146,7 +166,7 @@ public final class Proposer {
 
     private Response authority(int slot, Gate.Authority authority) {
         Held held = replica.find(slot);
-        return held == null ? redirect() : new Response(Math.max(replica.timeMicros(), node.wallMicros()),
+        return held == null ? redirect() : new Response(time.micros(),
                 new Answer.Authority(authority.term(), authority.untilNanos() - node.clock().getAsLong(), held.heap()));
     }
 
@@ -223,9 +243,18 @@ public final class Proposer {
 
     /// Appends an entry if keys have expired or claims have lapsed, since only entries advance the time of the log.
     void tick() {
-        if (backlog.size() == 0 && replica.contents() instanceof Structures structures && structures.dueMicros() <= node.wallMicros()) {
+        if (backlog.size() == 0 && isDueWithin(0)) {
             backlog.add(new Pending(List.of(), 0), 0);
         }
+    }
+
+    /// Whether the log needs an entry within so much time, even if no request comes.
+    boolean isDueWithin(long micros) {
+        if (!(replica.contents() instanceof Structures structures) || structures.dueMicros() == Long.MAX_VALUE) {
+            return false;
+        }
+        long dueMicros = time.isAhead() ? Math.min(structures.dueMicros(), replica.timeMicros() + NOTE_MICROS) : structures.dueMicros();
+        return dueMicros <= time.micros() + micros;
     }
 
     private CompletableFuture<Response> enqueue(int slot, @Nullable Spec spec, Entry.Item item, int bytes) {
@@ -247,7 +276,7 @@ public final class Proposer {
     private void run() {
         try {
             for (List<Pending> batch = backlog.take(); !batch.isEmpty(); batch = backlog.take()) {
-                long term = gate.pass(role);
+                long term = awaitClock() ? gate.pass(role) : -1;
                 if (term < 0) {
                     refuse(batch);
                 } else if (batch.getFirst().bytes > Settings.ENTRY_BYTES) {
@@ -261,6 +290,18 @@ public final class Proposer {
         } catch (RuntimeException | Error e) {
             node.onFailure().accept(e);
         }
+    }
+
+    /// An entry with an old time would shorten what it writes by as long as the cluster was down.
+    private boolean awaitClock() {
+        long startNanos = node.clock().getAsLong();
+        while (!time.isSet()) {
+            if (!isLeader() || node.clock().getAsLong() - startNanos > node.timeouts().election().toNanos()) {
+                return false;
+            }
+            LockSupport.parkNanos(CLOCK_POLL_NANOS);
+        }
+        return true;
     }
 
     private void append(long term, List<Pending> batch) throws InterruptedException {
@@ -333,7 +374,12 @@ public final class Proposer {
     /// @return empty if this node cannot tell whether it counts
     private List<Answer> submit(long term, List<Entry.Item> items) {
         long proposedNanos = node.clock().getAsLong();
-        Entry entry = new Entry(term, node.wallMicros(), node.room().applyAsLong(group), items);
+        boolean namesTerm = term != namedTerm && (!replica.history().isEmpty() || node.mayLogTerms().getAsBoolean());
+        // The catalogue has no timers, and waits for the wall clocks: only those make its tokens grow through a restore.
+        long timeMicros = group == Place.CATALOGUE.group() ? node.majorityMicros().get().orElse(0) : time.micros();
+        Entry entry = new Entry(term, timeMicros, node.room().applyAsLong(group),
+                namesTerm ? Stream.concat(Stream.of(new Entry.Term(node.random().nextLong(1, Long.MAX_VALUE))), items.stream()).toList()
+                        : items);
         RaftClientRequest request = RaftClientRequest.newBuilder().setClientId(client).setServerId(server.getId())
                 .setGroupId(Names.group(group)).setCallId(++calls).setType(RaftClientRequest.writeRequestType())
                 .setMessage(Message.valueOf(UnsafeByteOperations.unsafeWrap(entry.encode()))).build();
@@ -342,6 +388,10 @@ public final class Proposer {
                     : List.of();
             if (!answers.isEmpty() && entry.authorityMillis() > 0) {
                 gate.grant(term, proposedNanos, entry.authorityMillis());
+            }
+            if (!answers.isEmpty() && namesTerm) {
+                namedTerm = term;
+                return answers.subList(1, answers.size());
             }
             return answers;
         } catch (IOException e) {

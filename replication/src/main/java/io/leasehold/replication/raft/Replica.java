@@ -7,6 +7,7 @@ import io.leasehold.replication.state.Catalogue;
 import io.leasehold.replication.state.Contents;
 import io.leasehold.replication.state.Entry;
 import io.leasehold.replication.state.Held;
+import io.leasehold.replication.state.LogHistory;
 import io.leasehold.replication.state.Machine;
 import io.leasehold.replication.state.Structures;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
@@ -97,6 +98,12 @@ public final class Replica extends BaseStateMachine {
     /// The structure in a slot, if the replica has it.
     public @Nullable Held find(int slot) {
         return contents() instanceof Structures structures ? structures.find(slot) : null;
+    }
+
+    /// The entries that the replica has applied; none while a snapshot loads.
+    public LogHistory history() {
+        Machine now = machine;
+        return now == null ? new LogHistory() : now.history();
     }
 
     long timeMicros() {

@@ -3,7 +3,6 @@ package io.leasehold.replication.raft;
 import io.leasehold.replication.disk.GroupFiles;
 import io.leasehold.replication.disk.Watermark;
 import io.leasehold.replication.state.Catalogue;
-import io.leasehold.replication.state.Contents;
 import io.leasehold.replication.state.Structures;
 import io.leasehold.structures.internal.replicated.Peers;
 import io.leasehold.structures.internal.replicated.protocol.Place;
@@ -46,13 +45,12 @@ record Running(int group, RaftServer.Division division, Proposer proposer, Inbox
 
     /// Whether it needs attention even if no entry comes.
     ///
-    /// @param soonMicros by the wall clock
+    /// @param soonMicros how far to look ahead
     boolean hasWork(long soonMicros) {
-        Contents contents = replica().contents();
         return division.getInfo().getLeaderId() == null
                 || division.getInfo().getLastAppliedIndex() < division.getRaftLog().getNextIndex() - 1
-                || (contents instanceof Structures structures && structures.dueMicros() <= soonMicros)
-                || (contents instanceof Catalogue catalogue && catalogue.locks().rows().findAny().isPresent());
+                || proposer.isDueWithin(soonMicros)
+                || (replica().contents() instanceof Catalogue catalogue && catalogue.locks().rows().findAny().isPresent());
     }
 
     /// Lets time pass if this node leads, and takes a snapshot if one is due.

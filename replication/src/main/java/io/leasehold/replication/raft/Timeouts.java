@@ -23,6 +23,11 @@ public record Timeouts(Duration election) {
         return Math.max(LockRequest.TERM_MILLIS, Math.toIntExact(election.toMillis() * 9));
     }
 
+    /// How long a node must wait to outlast a hold, whatever the clocks do.
+    public Duration lockGrace() {
+        return Duration.ofNanos(Gate.waitNanos(lockMillis()));
+    }
+
     /// A sync, an entry or a request to the control thread that takes longer is taken to hang.
     public Duration stall() {
         return election.multipliedBy(4).plusSeconds(1);

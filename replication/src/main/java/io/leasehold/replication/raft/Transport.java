@@ -1,7 +1,9 @@
 package io.leasehold.replication.raft;
 
+import io.leasehold.replication.state.Catalogue;
 import io.leasehold.structures.internal.replicated.Peers;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
+import io.leasehold.structures.internal.replicated.protocol.Place;
 import io.leasehold.structures.internal.replicated.protocol.Request;
 import java.io.IOException;
 import java.io.Serial;
@@ -43,6 +45,7 @@ public final class Transport implements RaftServerRpc {
     static final int ELECT = 4;
     static final int VACANCY = 5;
     static final int HEARTBEATS = 6;
+    static final int CALL_OUT = 7;
     /// The last piece of a snapshot waits for the sync of all.
     private static final Duration SNAPSHOT_TIMEOUT = Duration.ofSeconds(60);
 
@@ -132,7 +135,7 @@ public final class Transport implements RaftServerRpc {
     /// @param term must be durable here first; 0 for a candidate, whose own vote counts only once it leads
     private byte[] send(int method, RaftRpcRequestProto header, long term, MessageLite message, Duration timeout) throws Undelivered {
         Promises promises = sender(header).replica().promises();
-        byte[] request = new Request(peers.cluster(), groupOf(header), new Request.Raft(method, message.toByteArray())).encode();
+        byte[] request = new Request(cluster(), groupOf(header), new Request.Raft(method, message.toByteArray())).encode();
         Answer answer;
         try {
             if (term > 0) {
@@ -146,6 +149,15 @@ public final class Transport implements RaftServerRpc {
             return reply;
         }
         throw new Undelivered(header.getReplyId().toStringUtf8() + " answered " + answer, null);
+    }
+
+    /// A follower that knows its cluster takes no message without the id, and the keeper learns that only in its next round.
+    private long cluster() {
+        Running names = peers.cluster() == 0 ? replicas.apply(Place.CATALOGUE.group()) : null;
+        if (names != null && names.replica().contents() instanceof Catalogue catalogue) {
+            peers.adopt(catalogue.layout());
+        }
+        return peers.cluster();
     }
 
     /// An election waits for the slowest voter if the others disagree, and only a real vote needs syncs.

@@ -25,9 +25,14 @@ final class Assignment {
 
     private final SortedMap<Integer, Member> members = new TreeMap<>();
     private final SortedMap<Integer, Group> groups = new TreeMap<>();
+    private final Slots slots;
     private long cluster;
     private long version;
     private int groupsMade;
+
+    Assignment(Slots slots) {
+        this.slots = slots;
+    }
 
     Layout layout() {
         return new Layout(cluster, version, List.copyOf(members.values()), List.copyOf(groups.values()));
@@ -152,8 +157,9 @@ final class Assignment {
     }
 
     private Place slotIn(Group group) {
-        put(new Group(group.id(), group.replicas(), group.nodes(), group.holders(), group.founders(), group.slots() + 1));
-        return new Place(group.id(), group.slots());
+        int slot = slots.next(group);
+        put(new Group(group.id(), group.replicas(), group.nodes(), group.holders(), group.founders(), slot + 1));
+        return new Place(group.id(), slot);
     }
 
     private List<Integer> leastLoaded(int replicas, List<Integer> candidates, Map<Integer, Long> load) {

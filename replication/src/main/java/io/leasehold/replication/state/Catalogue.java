@@ -37,7 +37,8 @@ public final class Catalogue extends Contents {
     private final Map<Place, Spec> byPlace = new ConcurrentHashMap<>();
     /// The names of the structures whose nodes a program has chosen.
     private final Set<String> pinned = new ConcurrentSkipListSet<>();
-    private final Assignment assignment = new Assignment();
+    private final Slots slots = new Slots();
+    private final Assignment assignment = new Assignment(slots);
     private final LockTable locks = new LockTable(this::layout);
     private volatile Layout layout = Layout.UNFOUNDED;
     private volatile int groupsMade;
@@ -81,6 +82,12 @@ public final class Catalogue extends Contents {
         return locks.apply(change, now);
     }
 
+    @Override
+    void beginTerm(long id) {
+        isUpgraded = true;
+        slots.beginTerm(id);
+    }
+
     /// The structure in a place; `null` if it is destroyed, or this replica has not heard of it yet.
     public @Nullable Spec specAt(Place place) {
         return byPlace.get(place);
@@ -91,7 +98,7 @@ public final class Catalogue extends Contents {
         return byName.tailMap(name, false).values().stream();
     }
 
-    /// Whether a place was given to a structure that is destroyed now.
+    /// Whether a place holds no structure, and never will.
     public boolean isDestroyed(Place place) {
         return (isDisbanded(place.group()) || layout.group(place.group()).filter(group -> place.slot() < group.slots()).isPresent())
                 && !byPlace.containsKey(place);
@@ -206,6 +213,7 @@ public final class Catalogue extends Contents {
         if (isUpgraded) {
             out.list(pinned, Encoder::text);
             locks.encode(out);
+            slots.encode(out);
         }
         return Image.of(List.of(out.toBytes()));
     }
@@ -219,6 +227,7 @@ public final class Catalogue extends Contents {
             if (isUpgraded) {
                 pinned.addAll(in.list(Decoder::text));
                 locks.load(in);
+                slots.load(in);
             }
             return structures;
         }).forEach(this::add);

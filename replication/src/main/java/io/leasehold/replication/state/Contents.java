@@ -12,6 +12,10 @@ public abstract sealed class Contents permits Catalogue, Structures {
     void advance(Moment now) {
     }
 
+    /// Learns the random id of a new term.
+    void beginTerm(long id) {
+    }
+
     void attach(Entry.Attach attach, Moment now) {
     }
 

@@ -10,7 +10,7 @@ import java.util.List;
 /// What a leader appends to the log.
 ///
 /// @param term in which the leader passed its gate; in another term the entry does nothing
-/// @param timeMicros the leader's wall clock
+/// @param timeMicros the time of most members' wall clocks, as the leader knows it
 /// @param roomBytes how much the entry may add to the replicas
 public record Entry(long term, long timeMicros, long roomBytes, List<Item> items) {
     /// A part of an entry, which has one answer.
@@ -40,6 +40,10 @@ public record Entry(long term, long timeMicros, long roomBytes, List<Item> items
     public record OnLocks(LockChange change) implements Item {
     }
 
+    /// Gives a random id to the term that this entry begins, as its first item. A member of 0.3.0 cannot apply it.
+    public record Term(long id) implements Item {
+    }
+
     public static Entry decode(ByteBuffer bytes) {
         return Decoder.read(bytes, in -> new Entry(in.i64(), in.i64(), in.i64(), in.list(Entry::item)));
     }
@@ -53,6 +57,7 @@ public record Entry(long term, long timeMicros, long roomBytes, List<Item> items
             case 4 -> new Piece(in.bool(), in.bool(), in.bytes());
             case 5 -> new Authorise(in.i32());
             case 6 -> new OnLocks(LockChange.decode(in));
+            case 7 -> new Term(in.i64());
             default -> throw Decoder.unknown("log item", code);
         };
     }
@@ -68,6 +73,7 @@ public record Entry(long term, long timeMicros, long roomBytes, List<Item> items
                     out.i32(attach.seed);
                 }
                 case OnLocks locks -> locks.change.encode(out.u8(6));
+                case Term term -> out.u8(7).i64(term.id);
                 case Piece piece -> out.u8(4).bool(piece.isFirst).bool(piece.isLast).bytes(piece.bytes);
             }
         }).toBytes();

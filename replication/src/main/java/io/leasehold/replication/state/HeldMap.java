@@ -25,7 +25,7 @@ public final class HeldMap extends HeldTable {
     /// An entry removes at most so many expired keys, so that a wave of them does not hold up writes.
     private static final int EXPIRED_MAX = 1024;
     private static final int SHORT_ROW_BYTES = 1024;
-    /// All replicas number the events alike, so they have one log.
+    /// All replicas number the events alike, so they have one log. A reader notices a restore by its position in the group.
     private static final long LOG_ID = 1;
 
     private final NavigableSet<Expiry> expiries = new TreeSet<>(Comparator.comparingLong(Expiry::micros).thenComparing(Expiry::key));

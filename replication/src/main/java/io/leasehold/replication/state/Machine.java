@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
 public final class Machine {
     private final Contents contents;
     private final KeptAnswers kept = new KeptAnswers();
+    private final LogHistory history = new LogHistory();
     /// The pieces of a long command so far. Its leader puts one into each entry, so an entry without one abandons them.
     private final List<byte[]> pieces = new ArrayList<>();
     private volatile long timeMicros;
@@ -35,6 +36,10 @@ public final class Machine {
         return contents;
     }
 
+    public LogHistory history() {
+        return history;
+    }
+
     /// The time of the log. It grows with each entry, even if the leader's clock goes back.
     public long timeMicros() {
         return timeMicros;
@@ -48,6 +53,7 @@ public final class Machine {
 
     /// Returns an answer for each item.
     public List<Answer> apply(Entry entry, long index) {
+        history.add(entry, index);
         timeMicros = Math.max(timeMicros + 1, entry.timeMicros());
         Moment now = new Moment(index, timeMicros, entry.roomBytes());
         int granted = entry.authorityMillis();
@@ -77,6 +83,10 @@ public final class Machine {
                 case Entry.Piece piece -> add(piece, now);
                 case Entry.OnLocks(LockChange change) -> ((Catalogue) contents).apply(change, now);
                 case Entry.Authorise _ -> new Answer.Value(0);
+                case Entry.Term(long id) -> {
+                    contents.beginTerm(id);
+                    yield new Answer.Value(0);
+                }
                 case Entry.Attach attach -> {
                     contents.attach(attach, now);
                     yield new Answer.Value(0);
@@ -133,9 +143,12 @@ public final class Machine {
     /// The state after the last entry. The caller must release it.
     public Image capture() {
         Encoder header = new Encoder().i64(timeMicros).list(pieces, Encoder::bytes);
-        // A node of 0.2.0 must be able to load it as long as it can read the log.
-        if (authorityMillis != 0 && authorityMillis != Entry.Authorise.USUAL_MILLIS) {
-            header.i32(authorityMillis);
+        // A node of an earlier release must be able to load it as long as it can read the log.
+        int longestMillis = authorityMillis == 0 ? Entry.Authorise.USUAL_MILLIS : authorityMillis;
+        if (!history.isEmpty()) {
+            history.encode(header.i32(longestMillis));
+        } else if (longestMillis != Entry.Authorise.USUAL_MILLIS) {
+            header.i32(longestMillis);
         }
         return Image.concat(List.of(records -> records.accept(header.toBytes()), kept.capture(), contents.capture()));
     }
@@ -151,6 +164,9 @@ public final class Machine {
             timeMicros = in.i64();
             List<byte[]> begun = in.list(Decoder::bytes);
             authorityMillis = in.hasMore() ? in.i32() : Entry.Authorise.USUAL_MILLIS;
+            if (in.hasMore()) {
+                history.load(in);
+            }
             return begun;
         }));
         kept.load(records.get(), records);

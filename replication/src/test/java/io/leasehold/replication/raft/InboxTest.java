@@ -28,8 +28,8 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -94,7 +94,8 @@ final class InboxTest {
     private void startGroups(Random random) {
         groups = new Groups(data, new Peers(Peers.Seeds.of(client.session()), this::playPeer, System::nanoTime),
                 new Surroundings(new Tables(client.session(), SystemSources.PACING, random, _ -> { }), ObjectHost.load(System::nanoTime),
-                        System::nanoTime, InstantSource.system(), random, _ -> 0, new Timeouts(Duration.ofSeconds(30)), () -> 700,
+                        System::nanoTime, () -> OptionalLong.of(System.currentTimeMillis() * 1000), random, _ -> 0,
+                        new Timeouts(Duration.ofSeconds(30)), () -> 700, () -> false,
                         () -> Condition.WELL, new Activity(System::nanoTime), failure::complete));
         groups.start();
     }

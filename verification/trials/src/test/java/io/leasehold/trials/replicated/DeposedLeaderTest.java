@@ -11,6 +11,7 @@ import io.leasehold.structures.RemoteHashMap;
 import io.leasehold.structures.internal.map.ReplicaReader;
 import io.leasehold.structures.internal.replicated.ClusterClient;
 import io.leasehold.structures.internal.replicated.Peers;
+import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.replicated.protocol.Place;
 import io.leasehold.structures.internal.retry.SystemSources;
 import io.leasehold.structures.internal.retry.TimeLimit;
@@ -45,10 +46,11 @@ final class DeposedLeaderTest {
     private static Supplier<String> readerOn(Nodes nodes, LongSupplier clock) {
         Peers peers = new Peers(Peers.Seeds.of(nodes.connect(Nodes.TCP.withTimeouts(Nodes.TCP.connectTimeout(), Nodes.HANG)).session()),
                 System::nanoTime);
-        ReplicaReader reader = new ReplicaReader(new ClusterClient(peers, TimeLimit.fixed(Nodes.HANG),
-                new SystemSources(clock, new Random(0)), new Random(0)), new Place(1, 0),
-                "map", MapOptions.defaults(), AccessPath.ONE_SIDED, true);
         RemoteHashMap<String, String> fallback = open(nodes);
+        ClusterClient client = new ClusterClient(peers, TimeLimit.fixed(Nodes.HANG), new SystemSources(clock, new Random(0)),
+                new Random(0));
+        Place place = client.onCatalogue(new Operation.Find("map"), client.begin("test")).structure().orElseThrow().places().getFirst();
+        ReplicaReader reader = new ReplicaReader(client, place, "map", MapOptions.defaults(), AccessPath.ONE_SIDED, true);
         byte[] key = KEY.getBytes(UTF_8);
         return () -> reader.read(table -> new String(Objects.requireNonNull(table.get(key)), UTF_8), _ -> fallback.get(KEY));
     }
