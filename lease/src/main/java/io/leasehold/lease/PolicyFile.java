@@ -157,15 +157,20 @@ public final class PolicyFile implements AccessPolicy {
         return Stream.of(principal, ANY).flatMap(name -> rules.getOrDefault(name, List.of()).stream());
     }
 
+    /// The commands that change the members take turns by a lock of that name, so whoever holds it can keep them waiting.
+    private static Target subjectOf(Target target) {
+        return target.name().equals(ReservedNames.LOCK_PREFIX + ReservedNames.MEMBERS.name()) ? ReservedNames.MEMBERS : target;
+    }
+
     private boolean has(String principal, Level needed, Target target) {
-        String name = ReservedNames.programsName(target);
+        String name = ReservedNames.programsName(subjectOf(target));
         return rulesOf(principal).anyMatch(rule -> rule.level.compareTo(needed) >= 0 && rule.matches(name));
     }
 
     /// Any principal with a rule may allocate memory for its own session, within its quota.
     @Override
     public boolean allows(String principal, Target target, Set<AccessRight> rights) {
-        boolean isReserved = target.name().startsWith(ReservedNames.LIBRARY_PREFIX);
+        boolean isReserved = subjectOf(target).name().startsWith(ReservedNames.LIBRARY_PREFIX);
         boolean onlyReads = rights.equals(READ_ONLY);
         if (principal.equals(NODE_PRINCIPAL) && (isReserved || onlyReads)) {
             return true;

@@ -86,6 +86,14 @@ final class PolicyFileTest {
         }
     }
 
+    @Test
+    void theLockOfTheMembersIsForThoseWhoMayChangeThem() throws IOException {
+        PolicyFile policy = read("ops admin leasehold/members\nshop write lock/*".getBytes(UTF_8));
+
+        assertThat(level(policy, "ops", "lock/leasehold/members")).isEqualTo("admin");
+        assertThat(level(policy, "shop", "lock/leasehold/members")).isEqualTo("none");
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"shop write", "shop own x", "sh* read x", "shop read \"x", "shop quota memory=lots", "shop quota leases=-1",
         "shop quota disk=1g", "ops quota leases=2", "shop read x\0y", "shop write “two words”"})
