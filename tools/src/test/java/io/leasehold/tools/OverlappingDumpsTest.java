@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.leasehold.lease.DurableNode;
 import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.OutcomeUnknownException;
@@ -12,6 +13,7 @@ import io.leasehold.structures.Job;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.StructureInfo;
 import io.leasehold.testkit.Await;
+import io.leasehold.testsupport.Ports;
 import io.leasehold.tools.dump.ClientSource;
 import io.leasehold.tools.dump.Dumper;
 import io.leasehold.tools.dump.Restorer;
@@ -105,6 +107,33 @@ final class OverlappingDumpsTest {
         assertThat(List.copyOf(client.queue("q", Codec.INT).open())).hasSameSizeAs(ELEMENTS).isEqualTo(ELEMENTS);
         assertThat(second.getFirst()).failsWithin(LONG).withThrowableThat().withMessageContaining("'q' exists");
         assertThat(client.list()).map(StructureInfo::name).containsExactly("q");
+    }
+
+    @Test
+    void severalRestoresReplaceAReplicatedQueueOneAfterTheOther() {
+        Path file = dumpedQueue();
+        NodeOptions usual = NodeOptions.ofMemory(64 << 20);
+        try (DurableNode durable = DurableNode.start(usual.withDevice(usual.device().withAddress("127.0.0.1", Ports.unused())),
+                        directory.resolve("data"), List.of());
+                Leasehold reader = Leasehold.connect(durable.node().address().toString())) {
+            Shell at = new Shell(durable.node().address());
+
+            assertThat(Stream.generate(() -> threads.submit(() -> at.ok("restore", "--replace", "--replicas", 1, file))).limit(4).toList())
+                    .allSatisfy(restore -> assertThat(restore).succeedsWithin(LONG));
+
+            assertThat(List.copyOf(reader.queue("q", Codec.INT).open())).isEqualTo(ELEMENTS);
+        }
+    }
+
+    @Test
+    void aPolicyThatWithholdsTheTurnStopsNeitherCommand() {
+        Path file = dumpedQueue();
+        NodeOptions withoutLocks = NodeOptions.ofMemory(16 << 20).withPolicy((_, target, _) -> !target.name().startsWith("lock/"));
+        try (MemoryNode strict = MemoryNode.start(withoutLocks)) {
+            new Shell(strict.address()).fails(0, "make sure that no other restore runs", "restore", file);
+            new Shell(strict.address()).ok("dump", directory.resolve("copy"));
+        }
+        assertThat(directory.resolve("copy")).hasSameBinaryContentAs(file);
     }
 
     @Test
