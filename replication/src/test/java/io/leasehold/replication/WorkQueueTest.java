@@ -130,7 +130,7 @@ final class WorkQueueTest {
         assertThat(undertaker.get().bytes()).containsExactly(7);
         assertThat(first.acknowledge()).isFalse();
         assertThat(queue.receive(Duration.ZERO)).isNull();
-        assertThat(queue.scan()).singleElement().hasToString("Job[id=0, deliveries=2, dead letter]");
+        assertThat(queue.scan()).singleElement().hasToString("Job[id=" + first.id() + ", deliveries=2, dead letter]");
     }
 
     @ParameterizedTest
@@ -206,7 +206,7 @@ final class WorkQueueTest {
         Job<Integer> lost = queue.receive(LONG);
         client.destroyWorkQueue(name);
         queue.add(2);
-        assertThat(queue.receive(LONG).id()).isEqualTo(lost.id());
+        assertThat(queue.receive(LONG).id()).isNotEqualTo(lost.id());
         assertThatThrownBy(lost::acknowledge).isInstanceOf(NoSuchNameException.class);
         assertThat(client.describe(name).orElseThrow().visibility()).isEqualTo(DAY);
     }

@@ -214,8 +214,8 @@ public final class RemoteLock implements Lock {
     }
 
     /// The fencing token of this thread's hold, which is greater than that of each earlier holder. A replicated lock takes it from
-    /// the log. For an unreplicated one, after a restart of the node or a [#destroy], that rests on the clients' wall clocks: a token follows
-    /// the time in microseconds, as far as the node's clock agrees.
+    /// the log. For an unreplicated one, after a restart of the node or a [#destroy], that rests on the clients' wall clocks: a token
+    /// follows the time in microseconds, as far as the node's clock agrees.
     ///
     /// @throws IllegalMonitorStateException if this thread has not acquired the lock
     public long token() {
