@@ -1,7 +1,6 @@
 package io.leasehold.structures;
 
 import com.google.common.base.Preconditions;
-import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.LeaseConflictException;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.Session;
@@ -22,11 +21,13 @@ public final class Partitions {
     private static final int ROUNDS_MAX = 5;
     private static final long CREATION_NANOS = 100_000_000;
 
+    private final Session client;
     private final Opener opener;
     private final Roster roster;
     private final Consumer<String> progress;
 
-    private Partitions(Opener opener, Consumer<String> progress) {
+    private Partitions(Session client, Opener opener, Consumer<String> progress) {
+        this.client = client;
         this.opener = opener;
         this.progress = progress;
         roster = opener.session().roster();
@@ -37,14 +38,27 @@ public final class Partitions {
     /// @param progress gets a sentence for each step
     public static Partitions of(Leasehold client, Consumer<String> progress) {
         Session all = client.session().cluster();
-        return new Partitions(new Opener(() -> all, client.opener.pacing(), client.opener.types()), progress);
+        return new Partitions(client.session(), new Opener(() -> all, client.opener.pacing(), client.opener.types()), progress);
     }
 
     /// Makes members of all nodes that the client has named, and gives each its share of each map.
     public void rebalance() {
-        roster.admitAll(progress);
+        if (!client.hasPeers() && !client.isDurable()) {
+            // It may have restarted, and must not become a cluster of its own.
+            progress.accept("the node knows of no other, so nothing moves; name all nodes of its cluster");
+            return;
+        }
+        roster.admitAll(true, progress);
         vacateAbsentRegistrars();
+        if (opener.session().nodes().stream().noneMatch(roster::isActive)) {
+            // Interrupted drains have left no node that takes anything, so none of them can be finished.
+            roster.leaving().forEach(node -> roster.retire(node).ifPresent(Roster.Departure::cancel));
+        }
+        roster.leaving().forEach(node -> progress.accept("node " + node + " is being drained, and takes nothing; if no `drain " + node
+                + "` is running, repeat it"));
         Balancer balancer = new Balancer(opener, progress);
+        balancer.nameless().forEach((node, names) -> progress.accept("node " + node + " holds parts of " + names + ", to which no name"
+                + " leads; they stay until it restarts, or is drained with --discard"));
         opener.session().nodes().stream().filter(node -> !balancer.responds(node))
                 .forEach(node -> progress.accept("node " + node + " does not respond, so its partitions stay there"));
         balancer.balance();
@@ -73,7 +87,7 @@ public final class Partitions {
     /// @param discard whether to give up what cannot move, or all that the node holds if it is down
     /// @throws IllegalStateException if something would be lost otherwise, or no node would be left
     public void drain(int node, boolean discard) {
-        roster.admitAll(progress);
+        roster.admitAll(false, progress);
         List<Integer> members = opener.session().nodes();
         Preconditions.checkArgument(members.contains(node) || roster.hasLeft(node) || roster.registrars().contains(node),
                 "the cluster has no node %s, only %s", node, members);
@@ -104,14 +118,14 @@ public final class Partitions {
             empty(node, discard);
             Retry.Policy untilUnlocked = (failure, _) -> failure instanceof LeaseConflictException;
             return opener.connected("removing node " + node, TimeLimit.DEFAULT, untilUnlocked, _ -> departure.complete(discard));
-        } catch (IllegalStateException | CapacityException | LeaseConflictException refusal) {
+        } catch (IllegalStateException | LeaseException failure) {
             try {
-                // Two drains that refuse because of each other would otherwise leave no node that takes anything.
+                // The node stays in service. Two drains that refuse because of each other would otherwise leave none that takes anything.
                 departure.cancel();
             } catch (LeaseException e) {
-                refusal.addSuppressed(e);
+                failure.addSuppressed(e);
             }
-            throw refusal;
+            throw failure;
         }
     }
 

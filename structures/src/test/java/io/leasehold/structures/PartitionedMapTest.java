@@ -239,7 +239,7 @@ final class PartitionedMapTest {
         RemoteLock lock = cluster.client(0, 1, 2).lock("l");
         assertThat(lock.tryLock()).isTrue();
         Roster roster = cluster.client(0, 1, 2).session().roster();
-        roster.admitAll(cluster.progress::add);
+        roster.admitAll(true, cluster.progress::add);
         assertThatThrownBy(() -> roster.retire(0).orElseThrow().complete(true)).isInstanceOf(LeaseConflictException.class);
         lock.unlock();
         cluster.operator(0, 1, 2).drain(0, false);

@@ -50,9 +50,10 @@ public interface Roster {
     /// Makes members of the nodes that the program has named or discovered, and tells all members. A volatile cluster gets its id as soon
     /// as all members respond.
     ///
+    /// @param readmits whether a new node may take the number of one that has left
     /// @param notes gets a sentence for each node that stays out
     /// @throws IllegalStateException before any change, if the nodes belong to several clusters or two have one number
-    void admitAll(Consumer<String> notes);
+    void admitAll(boolean readmits, Consumer<String> notes);
 
     /// Tells all members that these numbers have no nodes, so that others take their roles.
     void vacate(List<Integer> numbers);
@@ -65,7 +66,7 @@ public interface Roster {
 
     /// A node that has taken nothing new since [#retire] returned, unless another command has changed that.
     interface Departure {
-        /// Has the node take new memory again, unless it was leaving before.
+        /// Has the node take new memory again, unless it is a durable member that was leaving before.
         void cancel();
 
         /// Has the node leave, and tells all members.

@@ -1,6 +1,7 @@
 package io.leasehold.structures.internal.map;
 
 import com.google.common.collect.Lists;
+import com.google.common.collect.Maps;
 import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.LeaseConflictException;
@@ -37,6 +38,8 @@ public final class Balancer {
     private final Opener opener;
     private final Consumer<String> progress;
     private final List<PartitionMover> maps;
+    /// What the cluster's names are called at their nodes, or the names themselves if those are unreachable.
+    private final Set<String> named = new HashSet<>();
     /// The nodes that respond, with the names at each.
     private final Map<Integer, List<NameEntry>> names;
 
@@ -83,7 +86,7 @@ public final class Balancer {
 
     private Optional<PartitionMover> survey(Session now, NameEntry entry) {
         try {
-            now.register(entry.kind(), entry.name());
+            named.add(now.register(entry.kind(), entry.name()));
             RemoteHeap heap = entry.kind() == AccessPolicy.Kind.HEAP ? now.openHeap(entry.name()) : null;
             TableImage image = heap == null ? null : TableImage.read(heap);
             if (heap == null || image == null || !image.isPartitioned()) {
@@ -99,6 +102,7 @@ public final class Balancer {
             if (now.nodes().stream().allMatch(this::responds)) {
                 throw e;
             }
+            named.add(entry.name());
             progress.accept("'" + entry.name() + "' is unreachable");
             return Optional.empty();
         }
@@ -120,6 +124,15 @@ public final class Balancer {
                 .map(NameEntry::name).filter(name -> !ReservedNames.isInternal(name))
                 .filter(name -> !movable.contains(ReservedNames.ownerOf(name).orElse(name))).map(ReservedNames::withoutSuffixes)
                 .distinct().sorted().toList();
+    }
+
+    /// What each node holds of structures that no registrar knows, as after all of those have restarted.
+    public Map<Integer, List<String>> nameless() {
+        return Maps.filterValues(Maps.transformValues(names, entries -> entries.stream()
+                .filter(entry -> !ReservedNames.isLock(entry.name(), entry.bytes())).map(NameEntry::name)
+                .filter(name -> ReservedNames.isOfCluster(name) && !ReservedNames.isInternal(name))
+                .filter(name -> !named.contains(ReservedNames.ownerOf(name).orElse(name))).map(ReservedNames::withoutSuffixes)
+                .filter(name -> !named.contains(name)).distinct().sorted().toList()), some -> !some.isEmpty());
     }
 
     /// The maps of which a node has partitions, or copies that a move may yet put in their place.

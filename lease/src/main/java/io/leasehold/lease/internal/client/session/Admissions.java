@@ -27,14 +27,17 @@ final class Admissions {
     private final KnownMembers members;
     private final RosterChanges changes;
     private final Function<EndpointAddress, SessionLife> probe;
+    private final boolean readmits;
     private final Consumer<String> notes;
     private final Map<EndpointAddress, Standing> seen = new LinkedHashMap<>();
 
-    Admissions(Allegiance allegiance, RosterChanges changes, Function<EndpointAddress, SessionLife> probe, Consumer<String> notes) {
+    Admissions(Allegiance allegiance, RosterChanges changes, Function<EndpointAddress, SessionLife> probe, boolean readmits,
+            Consumer<String> notes) {
         this.allegiance = allegiance;
         members = allegiance.members();
         this.changes = changes;
         this.probe = probe;
+        this.readmits = readmits;
         this.notes = notes;
     }
 
@@ -106,11 +109,15 @@ final class Admissions {
         }
         if (!own.isAbsent() && (members.hasLeft(node) || allegiance.isReplaced(standing))) {
             changes.write(core, members.listings());
-            return keepOut(core, "was given up while it was unreachable");
+            return keepOut(core, "was given up while it was unreachable; it can join again after a restart");
+        }
+        // A service manager restarts a node that the operator takes for gone, and is about to switch off.
+        if (own.isAbsent() && members.hasLeft(node) && !readmits) {
+            return keepOut(core, "has left the cluster, and only `rebalance` admits it again");
         }
         if (own.isAbsent() && members.isDiscarded(node)
                 && NameListing.atNode(core).stream().map(NameEntry::name).anyMatch(ReservedNames::isOfCluster)) {
-            return keepOut(core, "was discarded, and still holds what the cluster has replaced");
+            return keepOut(core, "was discarded, and still holds what the cluster has replaced; it can join again after a restart");
         }
         String address = addressOf(standing, core.address());
         if (own.isAbsent()) {
@@ -123,7 +130,7 @@ final class Admissions {
     }
 
     private boolean keepOut(SessionCore core, String why) {
-        notes.accept("node " + core.node() + " at " + core.address() + " " + why + "; it can join again after a restart");
+        notes.accept("node " + core.node() + " at " + core.address() + " " + why);
         return false;
     }
 

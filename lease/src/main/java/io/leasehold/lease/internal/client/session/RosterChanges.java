@@ -153,17 +153,17 @@ record RosterChanges(Allegiance allegiance, IntFunction<SessionCore> at, Consume
                 members().merge(leaving);
                 publish(List.of());
                 if (!leaving.hasLeft()) {
-                    return Optional.of(new Leaving(this, leaving, takesNew));
+                    return Optional.of(new Leaving(this, leaving, takesNew || !standing.isDurable()));
                 }
             }
         }
         return Optional.empty();
     }
 
-    private record Leaving(RosterChanges changes, Listing listing, boolean isOwnDoing) implements Roster.Departure {
+    private record Leaving(RosterChanges changes, Listing listing, boolean mayCancel) implements Roster.Departure {
         @Override
         public void cancel() {
-            boolean _ = isOwnDoing && change(true, listing.address(), false);
+            boolean _ = mayCancel && change(true, listing.address(), false);
         }
 
         @Override

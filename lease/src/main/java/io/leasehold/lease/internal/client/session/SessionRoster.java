@@ -147,9 +147,9 @@ record SessionRoster(SessionNodes origin, IntPredicate connected, Allegiance all
     }
 
     @Override
-    public void admitAll(Consumer<String> notes) {
+    public void admitAll(boolean readmits, Consumer<String> notes) {
         refresh();
-        new Admissions(allegiance, changes(), probe, notes).admitAll(this::seemsWell);
+        new Admissions(allegiance, changes(), probe, readmits, notes).admitAll(this::seemsWell);
     }
 
     @Override
