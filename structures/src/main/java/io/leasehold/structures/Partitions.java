@@ -118,7 +118,7 @@ public final class Partitions {
             empty(node, discard);
             Retry.Policy untilUnlocked = (failure, _) -> failure instanceof LeaseConflictException;
             return opener.connected("removing node " + node, TimeLimit.DEFAULT, untilUnlocked, _ -> departure.complete(discard));
-        } catch (IllegalStateException | LeaseException failure) {
+        } catch (RuntimeException failure) {
             try {
                 // The node stays in service. Two drains that refuse because of each other would otherwise leave none that takes anything.
                 departure.cancel();

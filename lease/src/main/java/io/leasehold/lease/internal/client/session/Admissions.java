@@ -44,7 +44,8 @@ final class Admissions {
     void admitAll(IntPredicate seemsWell) {
         List.copyOf(members.seedAddresses()).forEach(address -> examine(address).ifPresent(standing -> seen.put(address, standing)));
         Preconditions.checkState(seen.entrySet().stream().allMatch(one -> isOwn(one.getKey(), one.getValue())),
-                "the nodes belong to different clusters, so nothing was changed: %s", Election.describe(seen));
+                "the nodes belong to different clusters, so nothing was changed: %s. Correct the list, or restart the nodes that are to"
+                        + " change sides, which empties them", Election.describe(seen));
         seen.forEach((address, standing) -> members.met(address, standing.node()));
         for (int node : members.numbers()) {
             // A stranger at an address that only the roster has is a member that is down.

@@ -1,0 +1,242 @@
+package io.leasehold.structures;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+import io.leasehold.lease.Cluster;
+import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.lease.Placement;
+import io.leasehold.lease.Session;
+import io.leasehold.rdma.DeviceOptions;
+import io.leasehold.rdma.Link;
+import io.leasehold.testkit.Await;
+import io.leasehold.testsupport.Relay;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// Volatile clusters whose addresses change hands, and whose nodes restart.
+@Timeout(value = 90, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+final class ClusterIdentityTest {
+    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    /// A client that has lost a node tries again at least once a second.
+    private static final Duration SOME_ATTEMPTS = Duration.ofMillis(1500);
+
+    @AutoClose
+    private final ChangingCluster own = new ChangingCluster();
+    @AutoClose
+    private final ChangingCluster other = new ChangingCluster();
+
+    @BeforeEach
+    void useTcp() {
+        own.sessions = own.sessions.withDevice(DeviceOptions.soft().withLinks(Link.TCP));
+    }
+
+    private static Map<Integer, String> entries(String value) {
+        return IntStream.range(0, 60).boxed().collect(Collectors.toMap(key -> key, _ -> value));
+    }
+
+    private static RemoteHashMap<Integer, String> map(Leasehold client) {
+        return client.map("m", Codec.INT, Codec.UTF_8).partitions(3).timeout(Duration.ofSeconds(2)).open();
+    }
+
+    private static void found(ChangingCluster cluster, String value, int... numbers) {
+        cluster.start(numbers);
+        cluster.operator(numbers).rebalance();
+        map(cluster.client(numbers)).putAll(entries(value));
+    }
+
+    private static boolean reaches(Leasehold client, int node) {
+        return catchThrowable(() -> client.session().successor(Duration.ZERO).on(node).report()) == null;
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aStrangerAtAMembersAddressIsDown_forNewAndRunningClients(boolean wasRebalanced) {
+        own.start(0, 1, 2);
+        if (wasRebalanced) {
+            own.operator(0, 1, 2).rebalance();
+        }
+        Leasehold running = own.client(0, 1, 2);
+        map(running).putAll(entries("own"));
+        own.stop(0);
+        other.ports.put(0, own.ports.get(0));
+        found(other, "other", 0, 1, 2, 3);
+
+        for (Leasehold client : List.of(own.client(0, 1, 2), own.client(2, 1, 0))) {
+            assertThatThrownBy(() -> client.session().on(0)).isInstanceOf(NodeUnavailableException.class);
+            assertThat(client.session().nodes()).containsExactly(0, 1, 2);
+            assertThat(map(client).values().iterator().next()).isEqualTo("own");
+        }
+        Await.until(PATIENCE, "the running client to leave the address", () -> !reaches(running, 0));
+        assertThat(Await.holdsWithin(SOME_ATTEMPTS, () -> reaches(running, 0))).isFalse();
+        assertThat(running.session().nodes()).containsExactly(0, 1, 2);
+
+        own.operator(1, 2).drain(0, true);
+        map(running).putAll(entries("newer"));
+        assertThat(Map.copyOf(map(other.client(0, 1, 2)))).isEqualTo(entries("other"));
+    }
+
+    @Test
+    void aListThatMixesTwoClustersIsNamedAsSuch_andChangesNothing() {
+        found(own, "own", 0, 1);
+        found(other, "other", 0, 1, 2);
+        own.start(3);
+        assertThatThrownBy(() -> Session.connect(Cluster.parse(own.list(0) + "," + other.list(1)), own.sessions).close())
+                .isInstanceOf(NodeUnavailableException.class).hasMessageContainingAll("different clusters", own.list(0), other.list(1));
+
+        Partitions operator = own.operator(own.list(0, 1, 3) + "," + other.list(2));
+        for (Runnable command : List.<Runnable>of(operator::rebalance, () -> operator.drain(1, false), () -> operator.drain(2, true))) {
+            assertThatIllegalStateException().isThrownBy(command::run)
+                    .withMessageContainingAll("has " + own.list(0) + ", " + own.list(1), "has " + other.list(2));
+        }
+        assertThat(own.client(0, 1).session().nodes()).containsExactly(0, 1);
+        assertThat(Map.copyOf(map(other.client(0, 1)))).isEqualTo(entries("other"));
+        assertThat(other.partitions()).containsExactly(1L, 1L, 1L);
+    }
+
+    @Test
+    void aSilentMinorityDelaysNeitherAStartNorTheOpeningOfAName() throws IOException {
+        own.start(0, 1, 2);
+        own.client(0, 1, 2).session().openOrCreate("page", 64, Placement.on(1));
+        Relay silent = own.relay(0);
+        silent.hold();
+        own.sessions = own.sessions.withTimeouts(Duration.ofHours(1), Duration.ofHours(1));
+        try {
+            for (int start = 0; start < 3; start++) {
+                assertThat(own.client(silent.address() + "," + own.list(1, 2)).session().open("page").lengthBytes()).isEqualTo(64);
+            }
+        } finally {
+            silent.close();
+        }
+    }
+
+    @Test
+    void nodesWithoutAnIdDoNotOutvoteTheirOwnCluster() {
+        found(own, "own", 0, 1, 2);
+        own.client(0, 1, 2).session().openOrCreate("page", 64, Placement.on(2));
+        own.stop(0);
+        own.stop(1);
+        own.ports.remove(1);
+        own.start(0, 1, 3, 4);
+        own.operator(0, 1, 2, 3, 4).rebalance();
+        assertThat(own.client(3, 4).session().open("page").address().node()).isEqualTo(2);
+    }
+
+    @Test
+    void aRestartedNodeThatIsRebalancedAloneStaysInItsCluster() {
+        found(own, "own", 0, 1, 2);
+        own.stop(1);
+        own.start(1);
+        own.operator(1).rebalance();
+        own.operator(0, 2).rebalance();
+        assertThat(own.client(1).describe("m")).isPresent();
+    }
+
+    @Test
+    void rebalanceFoundsAClusterAnew_whoseFirstNodesWereDrainedLongAgo() {
+        found(own, "before", 0, 1, 2, 3, 4, 5);
+        Leasehold running = own.client(3, 4, 5);
+        for (int node = 0; node < 3; node++) {
+            own.operator(3, 4, 5).drain(node, false);
+            own.stop(node);
+        }
+        assertThat(map(running)).hasSize(60);
+        Stream.of(3, 4, 5).forEach(own::stop);
+        found(own, "after", 3, 4, 5);
+
+        assertThat(own.client(5, 4).lock("l").tryLock()).isTrue();
+        Await.until(PATIENCE, "the running client to follow", () -> Stream.of(3, 4, 5).allMatch(node -> reaches(running, node)));
+        assertThat(Map.copyOf(map(running))).isEqualTo(entries("after"));
+        assertThat(running.lock("l").tryLock()).isFalse();
+    }
+
+    @Test
+    void rebalanceFoundsNoClusterOfNodesWhoseDataTellsOfAnother() {
+        own.start(0, 1, 2);
+        map(own.client(0, 1, 2)).putAll(entries("own"));
+        assertThatIllegalStateException().isThrownBy(() -> own.operator(1, 2).rebalance()).withMessageContaining("[0]");
+        own.operator(0, 1, 2).rebalance();
+        assertThat(Map.copyOf(map(own.client(1, 2)))).isEqualTo(entries("own"));
+    }
+
+    @Test
+    void rebalanceAfterARestartOfAllRegistrarsNamesWhatWasLost() {
+        found(own, "own", 0, 1, 2, 3);
+        own.client(0, 1, 2).session().openOrCreate("page", 64, Placement.on(3));
+        Stream.of(0, 1, 2).forEach(own::stop);
+        own.start(0, 1, 2);
+        own.operator(0, 1, 2, 3).rebalance();
+        map(own.client(0, 1, 2)).putAll(entries("after"));
+        assertThat(own.progress).anyMatch(line -> line.startsWith("node 3 holds parts of") && line.contains("page"));
+        assertThat(Map.copyOf(map(own.client(3)))).isEqualTo(entries("after"));
+    }
+
+    @Test
+    void aClusterThatHasItsPlaceElsewhereSucceedsNone() throws IOException {
+        found(own, "own", 0, 1);
+        Leasehold running = own.client(0, 1);
+        assertThat(map(running)).hasSize(60);
+        for (int node = 0; node < 2; node++) {
+            own.stop(node);
+            other.ports.put(node, own.ports.get(node));
+            other.advertised.put(node, other.relay(node));
+        }
+        found(other, "other", 0, 1);
+        Await.until(PATIENCE, "the running client to leave", () -> !reaches(running, 0) && !reaches(running, 1));
+        assertThat(Await.holdsWithin(SOME_ATTEMPTS, () -> reaches(running, 0) || reaches(running, 1))).isFalse();
+    }
+
+    @Test
+    void rivalFoundersFoundOneCluster() {
+        own.start(0, 1, 2, 3);
+        Stream.of(own.operator(0, 1, 2, 3), own.operator(3, 2, 1, 0), own.operator(1, 0, 3, 2))
+                .map(operator -> CompletableFuture.runAsync(operator::rebalance, Thread::startVirtualThread)).toList()
+                .forEach(CompletableFuture::join);
+        assertThat(own.nodes.keySet().stream().map(node -> own.client(node).session().cluster().roster().cluster()).distinct())
+                .singleElement().isNotEqualTo(0L);
+    }
+
+    @Test
+    void theRosterHasTheAddressesThatNodesState_notThoseOfATunnel() throws IOException {
+        own.start(0, 1, 2, 3);
+        map(own.client(0, 1, 2)).putAll(entries("own"));
+        List<Relay> tunnels = List.of(own.relay(0), own.relay(1), own.relay(2), own.relay(3));
+        Partitions operator = own.operator(tunnels.stream().map(Relay::address).collect(Collectors.joining(",")));
+        operator.rebalance();
+        operator.drain(2, false);
+        tunnels.forEach(Relay::close);
+        assertThat(own.partitions()).containsExactly(1L, 1L, 0L, 1L);
+        assertThat(Map.copyOf(map(own.client(0, 1)))).isEqualTo(entries("own"));
+    }
+
+    @Test
+    void clientsFollowTwoNodesThatHaveSwappedTheirAddresses() {
+        found(own, "own", 0, 1, 2);
+        String list = own.list(0, 1, 2);
+        Leasehold running = own.client(list);
+        assertThat(map(running)).hasSize(60);
+        own.stop(1);
+        own.stop(2);
+        own.ports.put(1, own.ports.put(2, own.ports.get(1)));
+        own.start(1, 2);
+        own.operator(list).rebalance();
+
+        Await.until(PATIENCE, "the running client to follow", () -> reaches(running, 1) && reaches(running, 2));
+        running.map("m", Codec.INT, Codec.UTF_8).recreateIfLost().open().putAll(entries("after"));
+        assertThat(Map.copyOf(map(own.client(list)))).isEqualTo(entries("after"));
+    }
+}

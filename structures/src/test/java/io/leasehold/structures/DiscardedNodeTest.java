@@ -1,0 +1,149 @@
+package io.leasehold.structures;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.lease.Session;
+import io.leasehold.rdma.DeviceOptions;
+import io.leasehold.rdma.Link;
+import io.leasehold.testkit.Await;
+import io.leasehold.testsupport.Relay;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// Node 0 is given up while it runs on with all that it had. The nodes reach each other only through relays, which are cut unless a test
+/// restores them, so that the node learns nothing and the clients must.
+@Timeout(120)
+final class DiscardedNodeTest {
+    private static final Duration PATIENCE = Duration.ofSeconds(30);
+
+    @AutoClose
+    private final ChangingCluster cluster = new ChangingCluster();
+
+    @BeforeEach
+    void start() throws IOException {
+        cluster.sessions = cluster.sessions.withDevice(DeviceOptions.soft().withLinks(Link.TCP));
+        for (int node = 0; node < 3; node++) {
+            cluster.advertised.put(node, cluster.relay(node));
+        }
+        cluster.advertised.values().forEach(Relay::cut);
+        cluster.start(0, 1, 2);
+    }
+
+    private static Map<Integer, String> entries(String value) {
+        return IntStream.range(0, 60).boxed().collect(Collectors.toMap(key -> key, _ -> value));
+    }
+
+    private static RemoteHashMap<Integer, String> map(Leasehold client) {
+        return client.map("m", Codec.INT, Codec.UTF_8).partitions(3).open();
+    }
+
+    private void rebalance() {
+        cluster.advertised.values().forEach(Relay::restore);
+        cluster.operator(cluster.advertised.values().stream().map(Relay::address).collect(Collectors.joining(","))).rebalance();
+        cluster.advertised.values().forEach(Relay::cut);
+    }
+
+    private void found() {
+        rebalance();
+        map(cluster.client(0, 1, 2)).putAll(entries("old"));
+    }
+
+    /// Returns a client of the remaining nodes, which has replaced all values.
+    private Leasehold discard() {
+        cluster.operator(1, 2).drain(0, true);
+        Leasehold steady = cluster.client(1, 2);
+        map(steady).putAll(entries("new"));
+        return steady;
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void newClientsWithTheOldListPassItBy(boolean wasRebalanced) {
+        if (wasRebalanced) {
+            rebalance();
+        }
+        map(cluster.client(0, 1, 2)).putAll(entries("old"));
+        Leasehold steady = discard();
+        assertThat(steady.lock("l").tryLock()).isTrue();
+        for (int start = 0; start < 6; start++) {
+            Leasehold late = cluster.client(0, 1, 2);
+            assertThat(start % 2 == 0 && late.lock("l").tryLock()).isFalse();
+            assertThat(map(late).values()).containsOnly(start == 0 ? "new" : "newer " + (start - 1));
+            map(late).putAll(entries("newer " + start));
+        }
+        assertThat(Map.copyOf(map(steady))).isEqualTo(entries("newer 5"));
+
+        cluster.operator(0, 1, 2).rebalance();
+        assertThat(cluster.progress).anyMatch(line -> line.startsWith("node 0") && line.endsWith("after a restart"));
+        assertThat(cluster.client(0, 1, 2).session().nodes()).containsExactly(1, 2);
+    }
+
+    @Test
+    void aClientThatHadLostItDoesNotReturnToIt() throws IOException {
+        found();
+        List<Relay> links = List.of(cluster.relay(0), cluster.relay(1), cluster.relay(2));
+        Leasehold client = cluster.client(links.stream().map(Relay::address).collect(Collectors.joining(",")));
+        RemoteHashMap<Integer, String> map = map(client);
+        assertThat(map.values()).containsOnly("old");
+        List<Session> parts = IntStream.range(0, 3).mapToObj(client.session()::on).toList();
+        links.forEach(Relay::cut);
+        parts.forEach(part -> part.whenEnded().join());
+        Leasehold steady = discard();
+        links.reversed().forEach(Relay::restore);
+
+        assertThat(map.getAll(entries("").keySet())).isEqualTo(entries("new"));
+        map.putAll(entries("newer"));
+        assertThat(Map.copyOf(map(steady))).isEqualTo(entries("newer"));
+    }
+
+    @Test
+    void clientsThatNeverLostItLeaveIt_andItsLock() {
+        found();
+        Leasehold client = cluster.client(0, 1, 2);
+        RemoteHashMap<Integer, String> map = map(client);
+        assertThat(map.values()).containsOnly("old");
+        RemoteLock lock = client.lock("l");
+        lock.lock();
+        discard();
+        assertThat(lock.whenLost()).succeedsWithin(PATIENCE);
+        assertThat(map.getAll(entries("").keySet())).isEqualTo(entries("new"));
+    }
+
+    /// Clients of earlier releases have only this protection.
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void theNodeLearnsItFromTheOthers_andDropsAllForGood(boolean isReplaced) throws IOException {
+        found();
+        Session direct = cluster.client(0).session();
+        discard();
+        try (ChangingCluster elsewhere = new ChangingCluster()) {
+            if (isReplaced) {
+                elsewhere.start(0);
+                cluster.operator(elsewhere.list(0) + "," + cluster.list(1, 2)).rebalance();
+                Leasehold late = cluster.client(0, 1, 2);
+                assertThat(late.session().on(0).epoch()).isEqualTo(elsewhere.nodes.get(0).epoch());
+                assertThat(Map.copyOf(map(late))).isEqualTo(entries("new"));
+            }
+            assertThat(direct.names()).isNotEmpty();
+            cluster.advertised.values().forEach(Relay::restore);
+            Await.until(PATIENCE, "the node to drop its part", () -> direct.names().isEmpty());
+            for (String name : List.of("catalogue/heap/m", "lock/l@123456789abc", "page@123456789abc")) {
+                assertThatThrownBy(() -> direct.openOrCreate(name, 128)).isInstanceOf(NodeUnavailableException.class);
+            }
+            assertThat(catchThrowable(() -> direct.openOrCreate("its own", 64))).isNull();
+        }
+    }
+}
