@@ -104,7 +104,7 @@ public final class Leasehold implements AutoCloseable {
         return new Leasehold(openerOf(() -> session), () -> { });
     }
 
-    /// As [#on], but a member of a durable cluster stands for all, as it does for [#connect].
+    /// As [#on], but a member of a cluster stands for all, as it does for [#connect].
     @InternalApi
     public static Leasehold through(Session session) {
         return new Leasehold(openerOf(() -> session).joiningCluster(), () -> { });
@@ -322,8 +322,9 @@ public final class Leasehold implements AutoCloseable {
         private Builder() {
         }
 
-        /// Connects to `host:port`, or to the cluster of a list such as `db1:7471,db2:7471`, in any order. Any member of a durable
-        /// cluster leads to all. A cluster of other nodes has its own namespace, apart from that of each single node.
+        /// Connects to `host:port`, or to the cluster of a list such as `db1:7471,db2:7471`, in any order. Any node that knows its
+        /// cluster leads to all: a durable member, and a volatile node after `leasehold rebalance`. The names that such a node has of its
+        /// own come first.
         ///
         /// @throws IllegalArgumentException if the list is empty, or an address is malformed or repeated
         public Builder nodes(String nodes) {

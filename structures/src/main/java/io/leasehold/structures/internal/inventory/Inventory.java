@@ -88,7 +88,7 @@ public final class Inventory {
     }
 
     private Inventory home(AccessPolicy.Kind kind, String name) {
-        return new Inventory(opener.home(kind, name, TimeLimit.fixed(Duration.ZERO)));
+        return opener.cluster().isEmpty() ? this : new Inventory(opener.home(kind, name, TimeLimit.fixed(Duration.ZERO)));
     }
 
     public Optional<Found> describe(String name) {

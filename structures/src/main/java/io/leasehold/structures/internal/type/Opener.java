@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 /// The way from a client to the structures behind its names. A replicated structure comes before an unreplicated one. Thread-safe.
 ///
 /// @param connection always returns the same session, which it may have to connect first
-/// @param joinsCluster whether a session with one member of a durable cluster leads to that cluster's names too
+/// @param joinsCluster whether a session with one member of a cluster leads to that cluster's names too
 /// @param creates whether opening an unreplicated name that is free makes the structure
 public record Opener(Supplier<Session> connection, Pacing pacing, List<StructureType> types, Share.Table shares, boolean joinsCluster,
         boolean creates) {
@@ -47,25 +47,26 @@ public record Opener(Supplier<Session> connection, Pacing pacing, List<Structure
     }
 
     private boolean mayJoin() {
-        return joinsCluster && !session().isOfCluster() && session().isDurable();
+        return joinsCluster && !session().isOfCluster();
     }
 
     /// The way to the names of the cluster, if the client has named only one of its members.
     public Optional<Opener> cluster() {
-        if (!mayJoin()) {
+        return cluster("looking for the node's cluster", TimeLimit.DEFAULT);
+    }
+
+    /// A node may join a cluster at any time, so this asks one that has had no peers so far, and waits for it.
+    private Optional<Opener> cluster(String what, TimeLimit timeout) {
+        if (!mayJoin() || !new Retry(what, timeout, pacing).run(Retry.REPEATABLE, session()::hasPeers)) {
             return Optional.empty();
         }
         Session all = session().cluster();
-        if (all.nodes().size() == 1) {
-            all.roster().refresh();
-        }
-        return all.nodes().equals(session().nodes()) ? Optional.empty()
-                : Optional.of(new Opener(() -> all, pacing, types, shares, false, creates));
+        return Optional.of(new Opener(() -> all, pacing, types, shares, false, creates));
     }
 
     /// The way to an unreplicated name. What a member has under its own names comes first, and all else belongs to its cluster.
     public Opener home(AccessPolicy.Kind kind, String name, TimeLimit timeout) {
-        return cluster().filter(all -> {
+        return cluster("opening '" + name + "'", timeout).filter(all -> {
             try {
                 // The member's own structure must not seem to be gone just because its connection broke.
                 Retry.Policy policy = (failure, deadline) -> Retry.REPEATABLE.retries(failure, deadline)
