@@ -10,6 +10,7 @@ import io.leasehold.lease.internal.names.ReservedNames;
 import io.leasehold.structures.internal.lock.ClusterLocks;
 import io.leasehold.structures.internal.lock.Contender;
 import io.leasehold.structures.internal.lock.Hold;
+import io.leasehold.structures.internal.lock.JointHold;
 import io.leasehold.structures.internal.lock.LockType;
 import io.leasehold.structures.internal.lock.Tenure;
 import io.leasehold.structures.internal.lock.WaitLimit;
@@ -20,6 +21,7 @@ import io.leasehold.structures.internal.type.Opener;
 import java.lang.ref.Reference;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -28,6 +30,7 @@ import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// A reentrant lock that processes share by its name. Its holder has an exclusive lease, which the client renews for as long as it holds
@@ -144,10 +147,11 @@ public final class RemoteLock implements Lock {
         BooleanSupplier isCancelled = () -> isInterruptible && Thread.currentThread().isInterrupted();
         requireOpen();
         cluster = ClusterLocks.of(opener.session(), opener.pacing());
-        Contender contender = cluster.map(locks -> new Contender(locks, name, left -> attemptUnreplicated(left, () -> false))).orElse(null);
+        Contender contender = cluster.map(locks -> new Contender(locks, name, left -> attemptUnreplicated(opener, left, () -> false)))
+                .orElse(null);
         do {
             Duration left = Duration.ofNanos(Math.max(0, timeoutNanos - (clock.getAsLong() - startNanos)));
-            Optional<? extends Hold> begun = contender == null ? attemptUnreplicated(left, isCancelled)
+            Optional<? extends Hold> begun = contender == null ? attemptVolatile(left, isCancelled)
                     : contender.attempt(left, () -> isClosed || isCancelled.getAsBoolean());
             if (begun.isPresent()) {
                 adopt(begun.get());
@@ -162,16 +166,31 @@ public final class RemoteLock implements Lock {
         Preconditions.checkState(!isClosed, "the client of lock '%s' is closed", name);
     }
 
+    private Optional<? extends Hold> attemptVolatile(Duration timeout, BooleanSupplier isCancelled) {
+        Session own = opener.session();
+        Opener all = !opener.joinsCluster() ? null : persistently(isCancelled, () -> Optional.of(own.hasPeers()))
+                .filter(hasPeers -> hasPeers).flatMap(_ -> opener.cluster()).orElse(null);
+        if (all == null || all.session().roster().hasLeft(own.nodes().getFirst())) {
+            return attemptUnreplicated(Objects.requireNonNullElse(all, opener), timeout, isCancelled);
+        }
+        return attemptUnreplicated(opener, timeout, isCancelled)
+                .flatMap(atNode -> JointHold.begin(atNode, () -> attemptUnreplicated(all, timeout, isCancelled)));
+    }
+
+    private Optional<Tenure> attemptUnreplicated(Opener home, Duration timeout, BooleanSupplier isCancelled) {
+        Session session = home.session();
+        return persistently(isCancelled, () -> WaitLimit.of(opener.session()).attempt(timeout,
+                wait -> Tenure.begin(session.successor(Duration.ZERO), ReservedNames.LOCK_PREFIX + name, wait, wallClock)));
+    }
+
     /// Asks until the node has answered once.
-    private Optional<Tenure> attemptUnreplicated(Duration timeout, BooleanSupplier isCancelled) {
-        Session session = opener.session();
+    private <T> Optional<T> persistently(BooleanSupplier isCancelled, Supplier<Optional<T>> step) {
         // Whatever was granted in doubt ends by itself, so the lock is not acquired.
         Retry.Policy policy = (failure, deadline) -> failure instanceof OutcomeUnknownException
                 || failure instanceof LeaseConflictException || Retry.AT_MOST_ONCE.retries(failure, deadline);
         return new Retry("acquiring " + this, TimeLimit.DEFAULT, opener.pacing()).run(policy, () -> {
             requireOpen();
-            return isCancelled.getAsBoolean() ? Optional.empty() : WaitLimit.of(session).attempt(timeout,
-                    wait -> Tenure.begin(session.successor(Duration.ZERO), ReservedNames.LOCK_PREFIX + name, wait, wallClock));
+            return isCancelled.getAsBoolean() ? Optional.empty() : step.get();
         });
     }
 
