@@ -99,6 +99,7 @@ final class MembersCommand {
     /// Finds the first of the nodes that knows the members. One that waits to be admitted does not.
     private static Reached reach(Watch watch) throws InterruptedException {
         List<Look> looks = watch.look(0);
+        watch.requireOneCluster();
         NodeUnavailableException failure = null;
         for (Members members : watch.durable().values()) {
             try {

@@ -20,6 +20,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// Nodes that are watched, each by a session that is made when it is needed, and made anew when it broke. For one thread.
@@ -128,6 +129,23 @@ final class Watch implements AutoCloseable {
             }
         }
         return found;
+    }
+
+    /// Throws [IllegalStateException] if the nodes that answered the last look state different clusters.
+    void requireOneCluster() {
+        Map<Long, List<String>> addresses = new LinkedHashMap<>();
+        for (One node : nodes) {
+            Session open = node.session;
+            long cluster = open == null ? 0 : open.cluster().roster().cluster();
+            if (cluster != 0) {
+                addresses.computeIfAbsent(cluster, _ -> new ArrayList<>()).add(node.address);
+            }
+        }
+        if (addresses.size() > 1) {
+            throw new IllegalStateException("the nodes belong to different clusters, so nothing was changed: " + addresses.entrySet()
+                    .stream().map(one -> "cluster %016x has %s".formatted(one.getKey(), String.join(", ", one.getValue())))
+                    .collect(Collectors.joining("; ")));
+        }
     }
 
     @Override
