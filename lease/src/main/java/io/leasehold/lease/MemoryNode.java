@@ -12,7 +12,9 @@ import io.leasehold.lease.internal.node.NodeRoster;
 import io.leasehold.lease.internal.node.fabric.NodeFabric;
 import io.leasehold.lease.internal.node.grant.ControlConnection;
 import io.leasehold.lease.internal.node.grant.LeaseRegister;
+import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.EndpointAddress;
+import io.leasehold.rdma.Link;
 import io.leasehold.rdma.RdmaDevice;
 import io.leasehold.rdma.RdmaException;
 import io.leasehold.rdma.Rendezvous;
@@ -128,7 +130,8 @@ public final class MemoryNode implements AutoCloseable {
             control.start();
             ready.complete(control);
             MemoryNode node = new MemoryNode(options, settings, fabric, control, files);
-            if (owned) {
+            // Members that take only tokens would refuse a node that has none.
+            if (owned && (!settings.tls().authenticates() || settings.tls().acceptsCertificates() || settings.tls().token().isPresent())) {
                 CompletableFuture<Void> _ = control.whenEnrolled().thenRun(() -> Threads.daemon("leasehold-roster-watch-" + options.node())
                         .start(() -> node.watchRoster(settings.tls(), secret)));
             }
@@ -143,7 +146,9 @@ public final class MemoryNode implements AutoCloseable {
 
     /// The watch has a device of its own, so that it takes nothing of what the node's limits promise to clients.
     private void watchRoster(Tls tls, SecureRandom secret) {
-        SessionOptions asking = SessionOptions.defaults().withDevice(options.device().withAddress(options.device().host(), 0))
+        DeviceOptions own = options.device().withAddress(options.device().host(), 0);
+        // Setting shared memory up would cost more than all the questions.
+        SessionOptions asking = SessionOptions.defaults().withDevice(own.links().contains(Link.TCP) ? own.withLinks(Link.TCP) : own)
                 .withTimeouts(RosterWatch.PERIOD, SessionOptions.defaults().requestTimeout());
         try (RdmaDevice device = RdmaDevice.open(asking.device(), tls)) {
             new RosterWatch(new Enquirer(device, asking, () -> new UUID(secret.nextLong(), secret.nextLong()), asking.clock()),

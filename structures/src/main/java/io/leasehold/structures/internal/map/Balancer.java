@@ -195,6 +195,8 @@ public final class Balancer {
     public void empty(int node) {
         forEachMap(map -> {
             List<Integer> roomy = new ArrayList<>(targets());
+            // Another command may have put the node back into service.
+            roomy.remove(Integer.valueOf(node));
             for (Cell cell : map.table().cells()) {
                 for (boolean isThere = true; isThere && map.table().cell(cell.index()).node() == node;) {
                     if (roomy.isEmpty()) {

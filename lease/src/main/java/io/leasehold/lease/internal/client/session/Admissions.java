@@ -126,7 +126,7 @@ final class Admissions {
         }
         // A command of 0.3.0 has listed the address that it dialled.
         boolean isMislisted = !address.equals(own.address()) && core.offers(Feature.STANDING)
-                && (!standing.address().isEmpty() || isLoopback(members.parse(own.address())));
+                && (isLoopback(own.address()) || !isLoopback(standing.address()));
         return !isMislisted || changes.relist(core, own, changes.after(own, own.isActive(), address), false);
     }
 
@@ -135,16 +135,17 @@ final class Admissions {
         return false;
     }
 
-    /// What a node states counts. One that listens at all addresses of its host and advertises none gets the address that was dialled.
+    /// What a node states counts, unless that is nothing, or a loopback address while the command has reached it by another.
     static String addressOf(Standing standing, EndpointAddress dialled) {
         // A restarted node has another device at the same port.
-        return !standing.address().isEmpty() ? standing.address()
-                : (dialled.port() == 0 ? dialled : new EndpointAddress(dialled.provider(), dialled.host(), dialled.port(), 0)).toString();
+        String reached = (dialled.port() == 0 ? dialled : new EndpointAddress(dialled.provider(), dialled.host(), dialled.port(), 0))
+                .toString();
+        return standing.address().isEmpty() || (isLoopback(standing.address()) && !isLoopback(reached)) ? reached : standing.address();
     }
 
-    /// Such an address is the near end of a tunnel, or of no use to other hosts anyway.
-    private static boolean isLoopback(EndpointAddress address) {
-        return address.host().matches("(?i)localhost|127\\..*|\\[::1]");
+    /// Such an address is of no use to other hosts, and neither is an empty one.
+    private static boolean isLoopback(String address) {
+        return address.isEmpty() || EndpointAddress.parse(address).host().matches("(?i)localhost|127\\..*|\\[::1]");
     }
 
     private Listing admitted(Listing absent, String address) {

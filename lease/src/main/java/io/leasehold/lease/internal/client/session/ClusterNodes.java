@@ -103,8 +103,7 @@ public final class ClusterNodes implements SessionNodes, Companions.Group {
 
     /// Binds to the cluster of most nodes, connects to one of them, and starts the timers.
     public void connectAny() {
-        List<EndpointAddress> responders = allegiance.elect();
-        Comparator<Integer> silentLast = Comparator.comparing(node -> Collections.disjoint(members.likelyRoutes(node), responders));
+        Comparator<Integer> silentLast = Comparator.comparing(elect()::contains);
         NodeUnavailableException failure = null;
         Set<Integer> tried = new HashSet<>();
         // An attempt may reveal that the nodes have other numbers.
@@ -122,6 +121,19 @@ public final class ClusterNodes implements SessionNodes, Companions.Group {
         }
         throw failure != null ? failure
                 : NodeUnavailableException.of("the cluster has no memory node yet; start one, or await it with Cluster.await", null);
+    }
+
+    /// Returns the nodes that have not responded. If they have had a whole timeout, the next operation does not wait for them again.
+    private List<Integer> elect() {
+        long start = SystemClock.NANOS.getAsLong();
+        List<EndpointAddress> responders = allegiance.elect();
+        long now = SystemClock.NANOS.getAsLong();
+        List<Integer> silent = numbers().stream().filter(node -> Collections.disjoint(members.likelyRoutes(node), responders)).toList();
+        if (now - start >= SystemClock.nanosOf(options.connectTimeout()) && numbers().size() <= Election.VOTERS_MAX) {
+            silent.forEach(node -> members.likelyRoutes(node).stream().findFirst().ifPresent(address -> failures.set(node,
+                    new Failure(address, 1, now, now - start, NodeUnavailableException.of(address + " has not responded", null)))));
+        }
+        return silent;
     }
 
     /// The cluster of a session's only node, as far as that node knows it.

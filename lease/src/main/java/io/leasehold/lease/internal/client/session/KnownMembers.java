@@ -109,10 +109,9 @@ public final class KnownMembers {
         return Lists.transform(seeds.members.get(), ClusterMember::address);
     }
 
-    /// Up to `count` of the program's addresses, beginning with those that the registry does not suspect.
+    /// Up to `count` of the program's addresses, without those that the registry suspects.
     List<EndpointAddress> likelySeeds(int count) {
-        return seeds.members.get().stream().sorted(Comparator.comparing(ClusterMember::isSuspect)).limit(count).map(ClusterMember::address)
-                .toList();
+        return seeds.members.get().stream().filter(member -> !member.isSuspect()).limit(count).map(ClusterMember::address).toList();
     }
 
     /// The roster's addresses of the members.

@@ -1,0 +1,57 @@
+package io.leasehold.replication;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+import io.leasehold.lease.DurableNode;
+import io.leasehold.lease.MemoryNode;
+import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.lease.Session;
+import io.leasehold.structures.Leasehold;
+import io.leasehold.testkit.Await;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Sessions with a durable cluster, of which one address goes to a node that is no member.
+@Timeout(180)
+final class StrangersTest {
+    /// A client that has lost a node tries again at least once a second.
+    private static final Duration SOME_ATTEMPTS = Duration.ofMillis(1500);
+
+    @Test
+    void neitherADurableNorAVolatileStrangerStandsForAMember(@TempDir Path root) {
+        try (TestCluster cluster = new TestCluster(root, 3); Leasehold single = Leasehold.connect(cluster.addresses().getFirst())) {
+            Leasehold running = cluster.connect();
+            running.counter("counter").timeout(TestCluster.LONG).replicas(3).open().set(1);
+            Await.until(TestCluster.LONG, "node 0 to announce the others", () -> single.session().hasPeers());
+            Session atFirst = running.session().on(0);
+            cluster.stop(0);
+            atFirst.whenEnded().join();
+            single.session().whenEnded().join();
+            List<Session> sessions = List.of(atFirst, single.session());
+
+            try (DurableNode _ = DurableNode.start(cluster.options(0), root.resolve("stranger"), List.of());
+                    Leasehold other = Leasehold.connect(cluster.addresses().getFirst())) {
+                other.counter("counter").timeout(TestCluster.LONG).replicas(1).open().set(2);
+                assertDown(cluster, sessions);
+            }
+            try (MemoryNode _ = MemoryNode.start(cluster.options(0))) {
+                assertDown(cluster, sessions);
+            }
+            cluster.start(0);
+            assertThat(sessions).allMatch(session -> session.successor(TestCluster.LONG).isDurable());
+        }
+    }
+
+    private static void assertDown(TestCluster cluster, List<Session> running) {
+        assertThatThrownBy(() -> cluster.connect().session().on(0)).isInstanceOf(NodeUnavailableException.class)
+                .hasMessageContaining("belongs to");
+        assertThat(Await.holdsWithin(SOME_ATTEMPTS,
+                () -> running.stream().anyMatch(session -> catchThrowable(() -> session.successor(Duration.ZERO)) == null))).isFalse();
+    }
+}
