@@ -11,6 +11,7 @@ import io.leasehold.structures.internal.retry.Retry;
 import io.leasehold.structures.internal.retry.TimeLimit;
 import io.leasehold.structures.internal.type.Opener;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 
@@ -19,7 +20,8 @@ import java.util.function.Consumer;
 public final class Partitions {
     /// How often a drain looks again before it refuses.
     private static final int ROUNDS_MAX = 5;
-    private static final long CREATION_NANOS = 100_000_000;
+    private static final long CREATION_NANOS = 2_000_000_000;
+    private static final long LOOK_PAUSE_NANOS = 100_000_000;
 
     private final Session client;
     private final Opener opener;
@@ -133,7 +135,8 @@ public final class Partitions {
     private void empty(int node, boolean discard) {
         for (int rounds = 0;; rounds++) {
             Balancer balancer = awaitMovable(node, discard);
-            List<String> unmoved = balancer.unmoved(node, discard);
+            List<String> unmoved = new ArrayList<>(balancer.unmoved(node, discard));
+            unmoved.addAll(discard ? List.of() : balancer.immovable(node));
             Preconditions.checkState(unmoved.isEmpty() || rounds < ROUNDS_MAX, "node %s still holds parts of %s. Try again when no other"
                     + " command is moving them; if their partitions were lost, give them up by --discard", node, unmoved);
             balancer.empty(node);
@@ -143,23 +146,26 @@ public final class Partitions {
         }
     }
 
-    /// A map that a client is creating just now cannot be told from a structure that cannot move.
+    /// A map that a client is creating just now cannot be told from a structure that cannot move, so only what stays that way counts.
     private Balancer awaitMovable(int node, boolean discard) {
-        for (int rounds = 0;; rounds++) {
-            Balancer balancer = new Balancer(opener, progress);
-            if (roster.hasLeft(node)) {
-                return balancer;
-            }
-            Preconditions.checkState(balancer.responds(node), "node %s has stopped responding; try again", node);
-            Preconditions.checkState(balancer.targets().stream().anyMatch(other -> other != node), "no other node could replace node %s",
-                    node);
-            List<String> immovable = balancer.immovable(node);
-            if (immovable.isEmpty() || (discard && rounds == ROUNDS_MAX)) {
-                return balancer;
-            }
-            Preconditions.checkState(rounds < ROUNDS_MAX, "node %s holds %s, and only partitioned maps and replicated structures can move."
-                    + " Dump and destroy those, and restore them afterwards; or give them up by --discard", node, immovable);
-            opener.pacing().pause(CREATION_NANOS);
+        Balancer balancer = survey(node);
+        List<String> immovable = new ArrayList<>(balancer.immovable(node));
+        long startNanos = opener.pacing().clock().getAsLong();
+        while (!immovable.isEmpty() && opener.pacing().clock().getAsLong() - startNanos < CREATION_NANOS) {
+            opener.pacing().pause(LOOK_PAUSE_NANOS);
+            balancer = survey(node);
+            immovable.retainAll(balancer.immovable(node));
         }
+        Preconditions.checkState(discard || immovable.isEmpty(), "node %s holds %s, and only partitioned maps and replicated structures can"
+                + " move. Dump and destroy those, and restore them afterwards; or give them up by --discard", node, immovable);
+        return balancer;
+    }
+
+    /// A rival may have finished the drain.
+    private Balancer survey(int node) {
+        Balancer balancer = new Balancer(opener, progress);
+        Preconditions.checkState(balancer.responds(node) || roster.hasLeft(node), "node %s has stopped responding; try again", node);
+        Preconditions.checkState(balancer.targets().stream().anyMatch(other -> other != node), "no other node could replace node %s", node);
+        return balancer;
     }
 }
