@@ -1,6 +1,7 @@
 package io.leasehold.lease;
 
 import com.google.common.base.Preconditions;
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.lease.call.CallProvider;
 import io.leasehold.lease.internal.client.control.Enquirer;
 import io.leasehold.lease.internal.client.session.RosterWatch;
@@ -32,7 +33,6 @@ import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -270,8 +270,8 @@ public final class MemoryNode implements AutoCloseable {
 
     private <T> T await(CompletableFuture<T> response, String verb) {
         try {
-            return response.orTimeout(COUNTS_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS).join();
-        } catch (CompletionException | CancellationException e) {
+            return Uninterruptibles.getUninterruptibly(response, COUNTS_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
+        } catch (ExecutionException | TimeoutException | CancellationException e) {
             throw new IllegalStateException("the node at " + address + " is closed, or did not " + verb + " within "
                     + COUNTS_TIMEOUT_MILLIS + " ms", e);
         }

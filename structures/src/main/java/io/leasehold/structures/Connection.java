@@ -66,7 +66,7 @@ final class Connection {
         Session open = Objects.requireNonNullElseGet(session, connect);
         if (session == null && listener != null) {
             Runnable watchNew = () -> open.nodes().stream().filter(watched::add)
-                    .forEach(node -> Threads.virtual("leasehold-connection-" + node).start(() -> watch(open, node)));
+                    .forEach(node -> Threads.listener("leasehold-connection-" + node).start(() -> watch(open, node)));
             if (cluster != null) {
                 cluster.onChange(watchNew);
             }

@@ -246,7 +246,8 @@ public final class RemoteLock implements Lock {
         return local.isHeldByCurrentThread() && own().isKept();
     }
 
-    /// Completes when the client notices that this thread's hold is lost. It never does if the thread unlocks first.
+    /// Completes when the client notices that this thread's hold is lost. It never does if the thread unlocks first. Each call returns
+    /// a future of its own, on which an action may block.
     ///
     /// @throws IllegalMonitorStateException if this thread has not acquired the lock
     public CompletableFuture<Void> whenLost() {

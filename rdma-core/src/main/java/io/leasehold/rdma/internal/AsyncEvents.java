@@ -43,7 +43,7 @@ public final class AsyncEvents {
     public void later(Runnable task) {
         tasks.add(task);
         if (waiting.getAndIncrement() == 0) {
-            threads.startVirtual("leasehold-nic-events", this::run);
+            threads.startJob("leasehold-nic-events", this::run);
         }
     }
 

@@ -1,6 +1,7 @@
 package io.leasehold.replication.raft;
 
 import io.leasehold.rdma.internal.shared.Threads;
+import io.leasehold.rdma.internal.shared.Timer;
 import io.leasehold.structures.internal.replicated.Peers;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
 import io.leasehold.structures.internal.replicated.protocol.Decoder;
@@ -15,8 +16,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Future;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 import org.apache.ratis.server.leader.FollowerInfo;
@@ -34,7 +33,7 @@ final class Heartbeats {
     private static final System.Logger LOG = System.getLogger(Heartbeats.class.getName());
     private static final int PERCENT_OF_ELECTION_TIMEOUT = 45;
     private static final int ECHOES = 2;
-    private static final ScheduledExecutorService ECHO_TIMER = Threads.timer("leasehold-heartbeat-echoes");
+    private static final Timer ECHO_TIMER = Threads.timer("leasehold-heartbeat-echoes");
 
     private final Peers peers;
     private final Surroundings node;
@@ -65,9 +64,9 @@ final class Heartbeats {
         Map.Entry<List<Beat>, Boolean> decoded = Decoder.read(message, in -> Map.entry(in.list(Beat::decode), in.bool()));
         List<Beat> beats = decoded.getKey();
         for (int echo = 1; decoded.getValue() && echo <= ECHOES; echo++) {
-            Future<?> _ = ECHO_TIMER.schedule(() -> beats.forEach(beat -> {
+            Future<?> _ = ECHO_TIMER.after(echo * pauseNanos(timeouts), () -> beats.forEach(beat -> {
                 boolean _ = follows.test(beat);
-            }), echo * pauseNanos(timeouts), TimeUnit.NANOSECONDS);
+            }));
         }
         return new Encoder().list(beats, (out, beat) -> out.bool(follows.test(beat))).toBytes();
     }

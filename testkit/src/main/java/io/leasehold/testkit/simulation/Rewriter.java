@@ -52,9 +52,12 @@ public final class Rewriter implements ClassFileTransformer {
         "java/util/concurrent/CompletableFuture", "java/util/concurrent/ThreadLocalRandom",
         "java/util/concurrent/ScheduledThreadPool", "java/lang/VirtualThread", "com/github/benmanes/"};
     private static final String WEAK_MAPS = "com/google/common/collect/MapMakerInternalMap$";
+    private static final String THREADS = "io/leasehold/rdma/internal/shared/Threads";
     /// One of a process, as class and field.
     private static final Set<String> OWNED = Set.of("io/leasehold/lease/internal/client/control/SessionTimer.TASKS",
-            "io/leasehold/lease/internal/client/control/SessionTimer.BEATS", "io/leasehold/structures/internal/async/HandleTimer.TASKS");
+            "io/leasehold/lease/internal/client/control/SessionTimer.BEATS", "io/leasehold/structures/internal/async/HandleTimer.TASKS",
+            "io/leasehold/structures/internal/async/HoldTimer.TASKS", "io/leasehold/structures/internal/lock/Tenure.MOVERS",
+            THREADS + ".UPKEEP", THREADS + ".WAITERS", THREADS + ".LISTENERS", THREADS + ".CALLBACKS");
 
     private static volatile @Nullable Instrumentation instrumentation;
     private static volatile @Nullable PlantedFault planted;
@@ -144,7 +147,7 @@ public final class Rewriter implements ClassFileTransformer {
     private static boolean mentionsRedirected(ClassModel model) {
         for (PoolEntry entry : model.constantPool()) {
             if (entry instanceof MemberRefEntry member && (isClock(member) || isThreadId(member) || isArena(member)
-                    || isOwned(member) || isWallClock(member) || refersWeakly(member))) {
+                    || isOwned(member) || isWallClock(member) || refersWeakly(member) || asksIfVirtual(member))) {
                 return true;
             }
         }
@@ -161,6 +164,10 @@ public final class Rewriter implements ClassFileTransformer {
 
     private static boolean isThreadId(MemberRefEntry member) {
         return member.name().equalsString("threadId") && member.owner().asInternalName().equals("java/lang/Thread");
+    }
+
+    private static boolean asksIfVirtual(MemberRefEntry member) {
+        return member.name().equalsString("isVirtual") && member.owner().asInternalName().equals(THREADS);
     }
 
     private static boolean isArena(MemberRefEntry member) {
@@ -184,6 +191,8 @@ public final class Rewriter implements ClassFileTransformer {
             case InvokeInstruction call when isWallClock(call.method()) -> code.invokestatic(REDIRECTED, "wallClock", call.typeSymbol());
             case InvokeInstruction call when isThreadId(call.method()) ->
                 code.invokestatic(REDIRECTED, "threadId", MethodTypeDesc.of(ConstantDescs.CD_long, THREAD));
+            // No simulated thread ever lacks a carrier, and one that kept it while it waits would stop all others.
+            case InvokeInstruction call when asksIfVirtual(call.method()) -> code.iconst_0();
             case InvokeInstruction call when isArena(call.method()) ->
                 code.invokestatic(REDIRECTED, "sharedArena", MethodTypeDesc.of(ARENA));
             case InvokeInstruction call when refersWeakly(call.method()) ->

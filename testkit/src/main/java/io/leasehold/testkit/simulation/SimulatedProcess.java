@@ -1,11 +1,11 @@
 package io.leasehold.testkit.simulation;
 
+import io.leasehold.rdma.internal.shared.Timer;
+import io.leasehold.rdma.internal.shared.Workers;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 
 /// What is a process of its own in a cluster, as a client or a memory node: threads that stop and die together, and a clock.
 ///
@@ -103,17 +103,10 @@ public final class SimulatedProcess {
     /// Each process has its own of what this JVM has one of.
     Object own(Object shared) {
         return owned.computeIfAbsent(shared, _ -> switch (shared) {
-            case ScheduledThreadPoolExecutor timer -> likeThat(timer);
+            case Timer timer -> timer.another();
+            case Workers workers -> workers.another();
             default -> throw new IllegalArgumentException("no idea how to make another " + shared.getClass());
         });
-    }
-
-    private static ScheduledThreadPoolExecutor likeThat(ScheduledThreadPoolExecutor timer) {
-        var own = new ScheduledThreadPoolExecutor(timer.getCorePoolSize(), timer.getThreadFactory());
-        own.setKeepAliveTime(timer.getKeepAliveTime(TimeUnit.NANOSECONDS), TimeUnit.NANOSECONDS);
-        own.allowCoreThreadTimeOut(timer.allowsCoreThreadTimeOut());
-        own.setRemoveOnCancelPolicy(timer.getRemoveOnCancelPolicy());
-        return own;
     }
 
     @Override

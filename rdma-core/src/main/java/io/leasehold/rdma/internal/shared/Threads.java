@@ -1,14 +1,33 @@
 package io.leasehold.rdma.internal.shared;
 
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
+import io.leasehold.rdma.internal.NicClock;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Supplier;
 
 /// The one place where the library creates threads. Each has a name that begins with `leasehold-`.
+///
+/// The JDK does not preempt virtual threads, so those of the application can keep all carriers for any time. Whatever keeps something
+/// alive, or tells of its loss, therefore runs on [Workers]. Each kind of job has its own, so that none waits behind a slower kind.
 public final class Threads {
+    /// The most platform threads of one kind.
+    public static final int WORKERS_MAX = 64;
+
+    private static final Workers UPKEEP = Workers.overflowing(WORKERS_MAX, true);
+    private static final Workers WAITERS = Workers.overflowing(WORKERS_MAX, true);
+    private static final Workers LISTENERS = Workers.overflowing(WORKERS_MAX, true);
+    private static final Workers CALLBACKS = Workers.overflowing(WORKERS_MAX, false);
+    private static final ThreadLocal<Boolean> IS_VITAL = ThreadLocal.withInitial(() -> false);
+
+    /// Runs jobs in the background, under one name.
+    public interface Starter {
+        void start(Runnable job);
+    }
+
     private Threads() {
     }
 
+    /// For work that may wait for the application's own virtual threads.
     public static Thread.Builder.OfVirtual virtual(String name) {
         return Thread.ofVirtual().name(name);
     }
@@ -18,12 +37,61 @@ public final class Threads {
         return Thread.ofPlatform().daemon().name(name);
     }
 
-    /// A timer whose one thread ends when nothing has been scheduled for a second.
-    public static ScheduledExecutorService timer(String name) {
-        ScheduledThreadPoolExecutor executor = new ScheduledThreadPoolExecutor(1, task -> daemon(name).unstarted(task));
-        executor.setKeepAliveTime(1, TimeUnit.SECONDS);
-        executor.allowCoreThreadTimeOut(true);
-        executor.setRemoveOnCancelPolicy(true);
-        return executor;
+    /// For the library's own jobs, which end within a timeout: renewals, connections, and the chores of a node.
+    public static Starter upkeep(String name) {
+        return job -> UPKEEP.start(name, job);
+    }
+
+    /// For jobs that wait at a node on behalf of a caller.
+    public static Starter waiter(String name) {
+        return job -> WAITERS.start(name, job);
+    }
+
+    /// For jobs that last as long as a listener of the application.
+    public static Starter listener(String name) {
+        return job -> LISTENERS.start(name, job);
+    }
+
+    /// For the application's callbacks, which may block for any time.
+    public static Starter callback(String name) {
+        return job -> CALLBACKS.start(name, job);
+    }
+
+    public static Timer timer(String name) {
+        return new Timer(name, NicClock::nanos);
+    }
+
+    /// Returns the result of a step that blocks while it holds something which a renewal needs. A virtual thread has `starter` run it,
+    /// since it might not get a carrier again to let that go.
+    public static <T> T offCarrier(Starter starter, Supplier<T> step) {
+        return isVirtual() ? await(CompletableFuture.supplyAsync(step, starter::start)) : step.get();
+    }
+
+    /// As `join`, but throws the job's own exception.
+    public static <T> T await(CompletableFuture<T> job) {
+        try {
+            return job.join();
+        } catch (CompletionException e) {
+            switch (e.getCause()) {
+                case RuntimeException cause -> throw cause;
+                case Error cause -> throw cause;
+                case null, default -> throw e;
+            }
+        }
+    }
+
+    /// Whether the calling thread runs a timer or one of the library's jobs, and so must not take on the application's work or wait for
+    /// its turn behind the application's threads.
+    public static boolean isVital() {
+        return IS_VITAL.get();
+    }
+
+    static void markVital() {
+        IS_VITAL.set(true);
+    }
+
+    /// A simulation, whose threads are all virtual, replaces the calls of this method.
+    static boolean isVirtual() {
+        return Thread.currentThread().isVirtual();
     }
 }

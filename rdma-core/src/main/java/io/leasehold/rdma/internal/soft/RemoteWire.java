@@ -19,7 +19,11 @@ sealed interface RemoteWire extends Wire, PolledWire permits TcpWire, RingWire {
     default void prepare() {
     }
 
-    /// Handles frames on the wire's thread, until the connection has ended or fails.
+    /// Hands a wire that has no thread to its loop.
+    default void enterLoop() {
+    }
+
+    /// Handles frames on the wire's thread, until the connection has ended or fails. After a loop it only throws what that has met.
     void serve() throws IOException;
 
     /// Wakes the thread. Harmless before it has started and after [#release()].

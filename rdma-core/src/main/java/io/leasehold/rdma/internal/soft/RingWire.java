@@ -295,7 +295,7 @@ final class RingWire implements RemoteWire {
 
     @Override
     public void prepare() {
-        own.device().threads().startVirtual(life.thread().getName() + "-peer", this::watchPeer);
+        own.device().threads().startVirtual(life.name() + "-peer", this::watchPeer);
     }
 
     private void watchPeer() {
@@ -677,7 +677,7 @@ final class RingWire implements RemoteWire {
         try {
             channel.close();
         } catch (IOException e) {
-            LOG.log(System.Logger.Level.DEBUG, "{0}: closing: {1}", life.thread().getName(), e);
+            LOG.log(System.Logger.Level.DEBUG, "{0}: closing: {1}", life.name(), e);
         }
     }
 }

@@ -9,6 +9,7 @@ import io.leasehold.rdma.WorkCompletionStatus;
 import io.leasehold.rdma.Yielding;
 import io.leasehold.rdma.internal.CompletionHandler;
 import io.leasehold.rdma.internal.NicClock;
+import io.leasehold.rdma.internal.shared.MountedLock;
 import java.lang.invoke.ConstantBootstraps;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
@@ -63,9 +64,9 @@ final class SoftCompletionQueue implements CompletionQueue {
     private final int mask;
     private final long[] words;
     private final @Nullable WorkQueues[] owners;
-    private final ReentrantLock lock = new ReentrantLock();
+    private final ReentrantLock lock = new MountedLock();
     // For those who sleep until something is added; taken before the other lock, or alone.
-    private final ReentrantLock bell = new ReentrantLock();
+    private final ReentrantLock bell = new MountedLock();
     private final Condition added = bell.newCondition();
     // Only on a hostile device.
     private final @Nullable HeldCompletions held;

@@ -545,7 +545,7 @@ final class SoftDevice implements RdmaDevice, SoftwareDevice {
         } else if (dialledLinks() != 0 && endpoint.port() != 0) {
             int order = Long.compareUnsigned(id, endpoint.device());
             if (order < 0) {
-                threads.startVirtual("leasehold-nic-attach", () -> new TcpDialler(this, endpoint).attach(queuePair, remote));
+                threads.startJob("leasehold-nic-attach", () -> new TcpDialler(this, endpoint).attach(queuePair, remote));
             }
         } else {
             queuePair.linkProblem("no link of " + options.links() + " reaches it");
@@ -567,7 +567,7 @@ final class SoftDevice implements RdmaDevice, SoftwareDevice {
     /// A completion queue overflowed; its queue pairs are marked, and are flushed here without the locks of whoever noticed.
     void completionQueueBroke(List<WorkQueues> broken, String detail) {
         raise(new AsyncEvent(AsyncEvent.Type.CQ_ERR, 0, detail));
-        threads.startVirtual("leasehold-nic-flush", () -> {
+        threads.startJob("leasehold-nic-flush", () -> {
             for (WorkQueues queuePair : broken) {
                 queuePair.finishError(detail);
             }

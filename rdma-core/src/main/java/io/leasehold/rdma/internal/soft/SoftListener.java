@@ -6,7 +6,7 @@ import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.Listener;
 import io.leasehold.rdma.RdmaException;
 
-/// Hands connection requests, from whichever link, to the user's handler, each on a virtual thread of its own.
+/// Hands connection requests, from whichever link, to the user's handler, each in a job of its own.
 final class SoftListener implements Listener {
     private final SoftDevice device;
     private final ConnectionHandler handler;
@@ -20,7 +20,7 @@ final class SoftListener implements Listener {
 
     /// Has the handler answer `request`; a handler that throws has rejected it.
     void dispatch(ConnectionRequest request) {
-        device.threads().startVirtual("leasehold-nic-connection", () -> {
+        device.threads().startJob("leasehold-nic-connection", () -> {
             try {
                 handler.onRequest(request);
             } catch (RuntimeException | Error e) {

@@ -87,7 +87,7 @@ final class TcpPort {
         }
         Runnable release = () -> lobby.leave(channel);
         try {
-            device.threads().startVirtual("leasehold-nic-hello", () -> greet(channel, release));
+            device.threads().startJob("leasehold-nic-hello", () -> greet(channel, release));
         } catch (RuntimeException | Error e) {
             release.run();
             closeQuietly(channel);

@@ -5,6 +5,7 @@ import io.leasehold.rdma.QueuePairState;
 import io.leasehold.rdma.WorkCompletion;
 import io.leasehold.rdma.Yielding;
 import io.leasehold.rdma.internal.NicClock;
+import io.leasehold.rdma.internal.shared.MountedLock;
 import io.leasehold.rdma.internal.tls.TlsChannel;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -13,6 +14,7 @@ import java.nio.channels.ClosedChannelException;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
 import java.nio.channels.SocketChannel;
+import java.util.Objects;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
@@ -72,7 +74,7 @@ final class TcpWire implements RemoteWire {
 
     /// Whose holder reads; taken before the send lock. Posters do not need it, and looking whether something has come takes a system
     /// call.
-    private final ReentrantLock reading = new ReentrantLock();
+    private final ReentrantLock reading = new MountedLock();
     // Under the lock for reading.
     private ByteBuffer input = TcpOutput.allocate(INPUT_MIN);
     private long inputAddress = MemorySegment.ofBuffer(input).address();
@@ -317,17 +319,27 @@ final class TcpWire implements RemoteWire {
     // ---- the thread
 
     @Override
-    public void serve() throws IOException {
+    public void enterLoop() {
+        startClocks();
+        Objects.requireNonNull(seat).take(life::leftLoop);
+    }
+
+    private void startClocks() {
         nowNanos = NicClock.nanos();
         heardNanos = nowNanos;
         pingedNanos = nowNanos;
         busyNanos = nowNanos;
         distrustNanos = nowNanos;
+    }
+
+    @Override
+    public void serve() throws IOException {
         try {
             if (seat != null) {
-                seat.serve();
+                seat.rethrow();
                 return;
             }
+            startClocks();
             // The opening must not wait for the first frame of a peer that waits for it.
             handle(false);
             while (!life.hasEnded()) {
@@ -665,7 +677,7 @@ final class TcpWire implements RemoteWire {
             }
         } catch (IOException | RuntimeException e) {
             // The peer closed its end first, or broke: there is nobody to linger for.
-            LOG.log(System.Logger.Level.DEBUG, "{0}: {1}", life.thread().getName(), e);
+            LOG.log(System.Logger.Level.DEBUG, "{0}: {1}", life.name(), e);
         }
     }
 
@@ -690,7 +702,7 @@ final class TcpWire implements RemoteWire {
                 watched.selector().close();
             }
         } catch (IOException e) {
-            LOG.log(System.Logger.Level.DEBUG, "{0}: closing: {1}", life.thread().getName(), e);
+            LOG.log(System.Logger.Level.DEBUG, "{0}: closing: {1}", life.name(), e);
         }
     }
 }

@@ -37,12 +37,16 @@ final class WireLifeCycle {
     private final FrameRequester requester;
     private final QueuePairAddress peer;
     private final System.Logger log;
-    private final Thread thread;
+    private final String name;
+    private final boolean isInLoop;
     private final CountDownLatch released = new CountDownLatch(1);
+    private final CountDownLatch finished = new CountDownLatch(1);
     // These are fields so that checking the timeouts allocates nothing.
     private final BooleanSupplier responseIsOverdue;
     private final BooleanSupplier receiveIsOverdue;
 
+    /// A wire in a loop has one only while it ends.
+    private volatile @Nullable Thread thread;
     private volatile boolean ended;
     private volatile boolean inFlight;
 
@@ -56,7 +60,7 @@ final class WireLifeCycle {
 
     /// Calls nothing of `wire`, which may still be under construction.
     ///
-    /// @param isInLoop whether a [WireLoop] serves the wire, so that its thread only waits for the end
+    /// @param isInLoop whether a [WireLoop] serves the wire, which calls [#leftLoop()] in the end
     WireLifeCycle(RemoteWire wire, WorkQueues own, FrameRequester requester, QueuePairAddress peer, System.Logger log,
             boolean isInLoop) {
         this.wire = wire;
@@ -67,13 +71,18 @@ final class WireLifeCycle {
         long responseNanos = NicClock.nanosOf(own.options().responseTimeout());
         responseIsOverdue = () -> requester.isLate(checkedNanos, responseNanos);
         receiveIsOverdue = () -> requester.lacksReceive() && checkedNanos - requester.notReadyNanos() >= own.receiverNotReadyNanos();
-        String name = "leasehold-nic-" + own.device().attributes().name() + '-' + own.number();
-        thread = isInLoop ? own.device().threads().newVirtual(name, this::run) : own.device().threads().newPlatform(name, this::run);
+        name = "leasehold-nic-" + own.device().attributes().name() + '-' + own.number();
+        this.isInLoop = isInLoop;
+        thread = isInLoop ? null : own.device().threads().newPlatform(name, this::run);
     }
 
     // ---- starting and ending
 
-    Thread thread() {
+    String name() {
+        return name;
+    }
+
+    @Nullable Thread thread() {
         return thread;
     }
 
@@ -82,19 +91,39 @@ final class WireLifeCycle {
         try {
             wire.prepare();
             own.addPolled(wire);
-            own.device().threads().start(thread);
+            Thread serving = thread;
+            if (serving != null) {
+                own.device().threads().start(serving);
+            } else {
+                wire.enterLoop();
+            }
         } catch (RuntimeException | Error e) {
             own.removePolled(wire);
             end("the thread of the link did not start: " + e, AsyncEvent.Type.QP_FATAL);
             release();
+            finished.countDown();
             throw e;
         }
+    }
+
+    /// Ends the connection beside the loop, since that may take as long as the peer lets it.
+    void leftLoop() {
+        own.device().threads().startJob(name, () -> {
+            thread = Thread.currentThread();
+            try {
+                run();
+            } finally {
+                thread = null;
+                finished.countDown();
+            }
+        });
     }
 
     /// See [RemoteWire#discard()].
     void discard() {
         ended = true;
         release();
+        finished.countDown();
     }
 
     boolean hasEnded() {
@@ -115,7 +144,7 @@ final class WireLifeCycle {
         }
         try {
             if (!awaitThread(deadlineNanos)) {
-                log.log(System.Logger.Level.WARNING, "{0} still runs", thread.getName());
+                log.log(System.Logger.Level.WARNING, "{0} still runs", name);
             }
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
@@ -131,21 +160,26 @@ final class WireLifeCycle {
             // A peer that shares memory can cancel a wake-up by writing to the futex word.
             wire.wake();
         }
-        return thread.getState() == Thread.State.NEW || thread.join(Duration.ofNanos(deadlineNanos - NicClock.nanos()));
+        long leftNanos = deadlineNanos - NicClock.nanos();
+        Thread serving = thread;
+        if (isInLoop || serving == null) {
+            return finished.await(leftNanos, TimeUnit.NANOSECONDS);
+        }
+        return serving.getState() == Thread.State.NEW || serving.join(Duration.ofNanos(leftNanos));
     }
 
     private void run() {
         try {
             wire.serve();
         } catch (ProtocolViolation e) {
-            log.log(System.Logger.Level.WARNING, "{0}: closing the connection to {1}: {2}", thread.getName(), peer, e.getMessage());
+            log.log(System.Logger.Level.WARNING, "{0}: closing the connection to {1}: {2}", name, peer, e.getMessage());
             end("the peer violated the protocol: " + e.getMessage(), AsyncEvent.Type.QP_FATAL);
         } catch (FrameResponder.BrokenOnPurpose _) {
             end("the connection to " + peer + " was broken on purpose", AsyncEvent.Type.PEER_GONE);
         } catch (IOException e) {
             end("the connection to " + peer + ' ' + wire.describe(e), AsyncEvent.Type.PEER_GONE);
         } catch (RuntimeException | Error e) {
-            log.log(System.Logger.Level.ERROR, thread.getName() + ": closing the connection to " + peer, e);
+            log.log(System.Logger.Level.ERROR, name + ": closing the connection to " + peer, e);
             end("the connection to " + peer + " failed: " + e, AsyncEvent.Type.QP_FATAL);
         } finally {
             own.removePolled(wire);

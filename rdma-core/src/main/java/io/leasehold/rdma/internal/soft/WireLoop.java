@@ -17,8 +17,8 @@ import java.util.Objects;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -55,9 +55,10 @@ final class WireLoop {
         private final TcpWire wire;
         private final SelectableChannel channel;
         private final AtomicBoolean isWoken = new AtomicBoolean();
-        private final Semaphore left = new Semaphore(0);
+        /// `null` until the seat is taken, and after it is left.
+        private final AtomicReference<@Nullable Runnable> onLeft = new AtomicReference<>();
         private volatile boolean isTaken;
-        private @Nullable Throwable failure;
+        private volatile @Nullable Throwable failure;
         // Only the loop's thread uses the rest.
         private @Nullable SelectionKey key;
         private boolean hasLeft;
@@ -73,14 +74,26 @@ final class WireLoop {
             this.channel = channel;
         }
 
-        /// Has the loop serve the wire, and waits until that has ended or failed.
-        void serve() throws IOException {
+        /// Has the loop serve the wire, and run `then`, which must not wait, when that has ended or failed.
+        void take(Runnable then) {
+            onLeft.set(then);
             isTaken = true;
             wake();
             if (isClosed) {
-                throw new ClosedChannelException();
+                vacate(new ClosedChannelException());
             }
-            left.acquireUninterruptibly();
+        }
+
+        private void vacate(@Nullable Throwable cause) {
+            Runnable then = onLeft.getAndSet(null);
+            if (then != null) {
+                failure = cause;
+                then.run();
+            }
+        }
+
+        /// Throws what has made the wire leave, if that was a failure.
+        void rethrow() throws IOException {
             switch (failure) {
                 case null -> { }
                 case IOException e -> throw e;
@@ -259,8 +272,7 @@ final class WireLoop {
         if (seat.key != null) {
             seat.key.cancel();
         }
-        seat.failure = failure;
-        seat.left.release();
+        seat.vacate(failure);
     }
 
     /// Ends the thread, and waits for it until the deadline.

@@ -8,9 +8,10 @@ import io.leasehold.rdma.QueuePairOptions;
 import io.leasehold.rdma.QueuePairState;
 import io.leasehold.rdma.WorkCompletionStatus;
 import io.leasehold.rdma.internal.NicClock;
+import io.leasehold.rdma.internal.shared.MountedLock;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.BooleanSupplier;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /// The data path of a queue pair: its two work queues, its state, and the wire they work over.
@@ -43,7 +44,7 @@ public final class WorkQueues {
     private final Mischief receiveMischief;
     private final Gate gate = new Gate();
     private final AtomicReference<QueuePairState> state = new AtomicReference<>(QueuePairState.RESET);
-    private final ReentrantLock sendLock = new ReentrantLock();
+    private final ReentrantLock sendLock = new MountedLock();
     private volatile @Nullable Wire wire;
     private volatile @Nullable QueuePairAddress remote;
     private volatile boolean closed;

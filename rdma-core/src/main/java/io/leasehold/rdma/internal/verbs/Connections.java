@@ -70,7 +70,7 @@ final class Connections {
             open = open();
             ServerSocket accepting = open;
             server = open;
-            device.threads().startVirtual("leasehold-verbs-port", () -> accept(accepting));
+            device.threads().startPlatform("leasehold-verbs-port", () -> accept(accepting));
         }
         return new EndpointAddress(VerbsProvider.NAME, host, open.getLocalPort(), deviceId);
     }
@@ -124,7 +124,7 @@ final class Connections {
         boolean served = false;
         try {
             if (lobby.enter(socket)) {
-                device.threads().startVirtual("leasehold-verbs-exchange", () -> serve(socket));
+                device.threads().startJob("leasehold-verbs-exchange", () -> serve(socket));
                 served = true;
             } else {
                 device.dropped(socket, new ExchangeException(PENDING_MAX + " others wait for a response"));
@@ -384,7 +384,7 @@ final class Connections {
     void join(VerbsQueuePair queuePair, QueuePairAddress peer) {
         int order = Long.compareUnsigned(deviceId, peer.endpoint().device());
         if (order < 0 || order == 0 && queuePair.number() < peer.number()) {
-            device.threads().startVirtual("leasehold-verbs-join", () -> dial(queuePair, peer));
+            device.threads().startJob("leasehold-verbs-join", () -> dial(queuePair, peer));
         }
     }
 

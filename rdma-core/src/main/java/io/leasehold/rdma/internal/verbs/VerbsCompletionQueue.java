@@ -7,6 +7,7 @@ import io.leasehold.rdma.WorkCompletion;
 import io.leasehold.rdma.WorkCompletionStatus;
 import io.leasehold.rdma.internal.CompletionHandler;
 import io.leasehold.rdma.internal.NicClock;
+import io.leasehold.rdma.internal.shared.MountedLock;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
@@ -31,7 +32,7 @@ public final class VerbsCompletionQueue implements CompletionQueue {
     private final int capacity;
     private final MemorySegment memory = Arena.ofAuto().allocate((long) BUFFERED * Abi.Completion.BYTES, 16);
     private final long buffer = memory.address();
-    private final ReentrantLock lock = new ReentrantLock();
+    private final ReentrantLock lock = new MountedLock();
     private final Condition added = lock.newCondition();
     private final Set<VerbsQueuePair> users = new HashSet<>();
     /// Requests that the device never took, whose completions come after those that it did; nearly always empty.

@@ -7,10 +7,10 @@ import io.leasehold.rdma.QueuePairState;
 import io.leasehold.rdma.WorkCompletion;
 import io.leasehold.rdma.WorkCompletionOpcode;
 import io.leasehold.rdma.WorkCompletionStatus;
+import io.leasehold.rdma.internal.shared.MountedLock;
 import java.lang.foreign.MemorySegment;
 import java.lang.ref.Reference;
 import java.util.concurrent.locks.ReentrantLock;
-import org.jspecify.annotations.Nullable;
 
 /// The send and the receive queue of a queue pair: what is posted, what is outstanding, and what its completions mean.
 ///
@@ -46,8 +46,8 @@ final class WorkQueues {
     private final SendRing ring;
     private final ReadFences fences = new ReadFences();
     private final ReceiveRing receiveRing;
-    private final ReentrantLock sendLock = new ReentrantLock();
-    private final ReentrantLock receiveLock = new ReentrantLock();
+    private final ReentrantLock sendLock = new MountedLock();
+    private final ReentrantLock receiveLock = new MountedLock();
     private volatile QueuePairState state = QueuePairState.RESET;
     private volatile boolean closed;
     private volatile int generation;

@@ -1,10 +1,10 @@
 package io.leasehold.structures.internal.arena;
 
-import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.LeaseExpiredException;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.rdma.internal.shared.Threads;
+import io.leasehold.structures.internal.async.HoldTimer;
 import io.leasehold.structures.internal.replicated.ObjectStore;
 import io.leasehold.structures.internal.replicated.protocol.Edit;
 import io.leasehold.structures.internal.replicated.protocol.LogPosition;
@@ -18,7 +18,7 @@ import io.leasehold.structures.internal.value.ArrayCodec;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Map;
-import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Future;
 import java.util.concurrent.locks.ReentrantLock;
 
 /// The hold of one opener on a replicated arena. Thread-safe.
@@ -35,17 +35,18 @@ final class FencedOwner implements AutoCloseable {
     private static final long POLL_NANOS = 100_000_000;
     private static final KeyRange STAMP = KeyRange.only(FencedMapType.STAMP_KEY);
     private static final SortedOperation NOTHING = new SortedOperation.Clear(new KeyRange(Edit.NOTHING, Edit.NOTHING));
+    private static final Threads.Starter WORKER = Threads.upkeep("leasehold-arena-owner");
 
     private final Nodes nodes;
     private final ObjectStore object;
     private final String name;
     private final long token;
-    private final CountDownLatch closed = new CountDownLatch(1);
     /// Held during a change, so that changes reach the log in the order of their numbers.
     private final ReentrantLock changing = new ReentrantLock();
     private long sequence;
     /// Where the last change was made. The owner's pages and its allocator rest on all changes up to there.
     private volatile LogPosition changed = LogPosition.NONE;
+    private volatile boolean isClosed;
 
     private FencedOwner(Nodes nodes, ObjectStore object) {
         this.nodes = nodes;
@@ -58,7 +59,7 @@ final class FencedOwner implements AutoCloseable {
     static FencedOwner take(Nodes nodes, ObjectStore object) {
         FencedOwner owner = new FencedOwner(nodes, object);
         owner.take();
-        Threads.virtual("leasehold-arena-owner").start(owner::beat);
+        owner.beatLater();
         return owner;
     }
 
@@ -125,30 +126,38 @@ final class FencedOwner implements AutoCloseable {
 
     /// Makes a change, in one attempt. If that is in doubt, it cannot take effect after a later one.
     SortedResult change(SortedOperation operation) {
-        changing.lock();
-        try {
-            return attempt(++sequence, operation);
-        } finally {
-            changing.unlock();
-        }
+        return Threads.offCarrier(WORKER, () -> {
+            changing.lock();
+            try {
+                return attempt(++sequence, operation);
+            } finally {
+                changing.unlock();
+            }
+        });
+    }
+
+    private void beatLater() {
+        Future<?> _ = HoldTimer.after(BEAT.toNanos(), () -> WORKER.start(this::beat));
     }
 
     private void beat() {
-        while (!Uninterruptibles.awaitUninterruptibly(closed, BEAT) && !nodes.isLost()) {
-            try {
-                change(NOTHING);
-            } catch (LeaseException e) {
-                LOG.log(System.Logger.Level.DEBUG, "cannot renew the hold on arena '" + name + "'", e);
-            } catch (IllegalStateException _) {
-                // The program has closed the arena or the session.
-                return;
-            }
+        if (isClosed || nodes.isLost()) {
+            return;
         }
+        try {
+            change(NOTHING);
+        } catch (LeaseException e) {
+            LOG.log(System.Logger.Level.DEBUG, "cannot renew the hold on arena '" + name + "'", e);
+        } catch (IllegalStateException _) {
+            // The program has closed the arena or the session.
+            return;
+        }
+        beatLater();
     }
 
     @Override
     public void close() {
-        closed.countDown();
+        isClosed = true;
         try {
             change(new SortedOperation.Clear(STAMP));
         } catch (LeaseException e) {

@@ -1,7 +1,6 @@
 package io.leasehold.structures.internal.arena;
 
 import com.google.common.collect.Comparators;
-import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.Lease;
 import io.leasehold.lease.LeaseConflictException;
@@ -13,11 +12,13 @@ import io.leasehold.lease.NamedMemory;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.Session;
 import io.leasehold.rdma.internal.shared.Threads;
+import io.leasehold.structures.internal.async.HoldTimer;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Set;
-import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Future;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /// The hold of one opener on the header of a named arena. Thread-safe.
@@ -37,11 +38,12 @@ final class Ownership implements AutoCloseable {
     private static final int RENEWALS_PER_TERM = 3;
     /// Until a renewal succeeds, another opener may take over while this one serves its cache.
     private static final Duration RENEWAL_RETRY_PAUSE = Duration.ofMillis(100);
+    private static final Threads.Starter WORKER = Threads.upkeep("leasehold-arena-owner");
 
     private final Nodes nodes;
     private final NamedMemory header;
     private final long token;
-    private final CountDownLatch closed = new CountDownLatch(1);
+    private volatile boolean isClosed;
     // Guarded by this. The token was in the header after this lease had been granted.
     private @Nullable Lease held;
 
@@ -63,7 +65,8 @@ final class Ownership implements AutoCloseable {
                 ownership.renew();
                 return granted;
             });
-            Threads.virtual("leasehold-arena-owner").start(() -> ownership.renewEvery(term.dividedBy(RENEWALS_PER_TERM)));
+            Duration period = term.dividedBy(RENEWALS_PER_TERM);
+            ownership.renewAfter(period, period);
             return ownership;
         } catch (LeaseConflictException e) {
             throw LeaseConflictException.of("arena '" + header.name() + "' is open elsewhere; it has one opener at a time", e);
@@ -110,22 +113,28 @@ final class Ownership implements AutoCloseable {
     }
 
     /// Confirms the ownership at the node, which may have ended a lease that still seems live here. Returns the checkpoint's id, or 0.
-    synchronized long verify() {
-        return requireToken(lease()).getLong(CHECKPOINT);
+    long verify() {
+        return withLease(lease -> requireToken(lease).getLong(CHECKPOINT));
     }
 
     /// Makes `checkpoint` the state that the next opener finds, by one aligned word that cannot tear.
-    synchronized void commit(long checkpoint) {
-        writeWord(lease(), CHECKPOINT, checkpoint);
+    void commit(long checkpoint) {
+        long _ = withLease(lease -> {
+            writeWord(lease, CHECKPOINT, checkpoint);
+            return checkpoint;
+        });
     }
 
-    private Lease lease() {
-        Lease lease = held;
-        return lease != null && lease.isLive() ? lease : renew();
+    private long withLease(ToLongFunction<Lease> step) {
+        return Threads.offCarrier(WORKER, () -> {
+            synchronized (this) {
+                return step.applyAsLong(held != null && held.isLive() ? held : renew());
+            }
+        });
     }
 
     private synchronized Lease renew() {
-        if (closed.getCount() == 0) {
+        if (isClosed) {
             throw new IllegalStateException("the arena is closed");
         }
         Lease next = acquire(LeaseMode.SHARED);
@@ -154,25 +163,27 @@ final class Ownership implements AutoCloseable {
         return found;
     }
 
-    private void renewEvery(Duration period) {
-        Duration pause = period;
-        while (!Uninterruptibles.awaitUninterruptibly(closed, pause) && !nodes.isLost()) {
-            try {
+    private void renewAfter(Duration pause, Duration period) {
+        Future<?> _ = HoldTimer.after(pause.toNanos(), () -> WORKER.start(() -> keep(period)));
+    }
+
+    private void keep(Duration period) {
+        try {
+            if (!isClosed && !nodes.isLost()) {
                 renew();
-                pause = period;
-            } catch (LeaseException e) {
-                pause = Comparators.min(period, RENEWAL_RETRY_PAUSE);
-                LOG.log(System.Logger.Level.DEBUG, "cannot renew the lease on arena '" + header.name() + "'", e);
-            } catch (IllegalStateException _) {
-                // The program has closed the arena or the session.
-                return;
+                renewAfter(period, period);
             }
+        } catch (LeaseException e) {
+            LOG.log(System.Logger.Level.DEBUG, "cannot renew the lease on arena '" + header.name() + "'", e);
+            renewAfter(Comparators.min(period, RENEWAL_RETRY_PAUSE), period);
+        } catch (IllegalStateException _) {
+            // The program has closed the arena or the session.
         }
     }
 
     @Override
     public synchronized void close() {
-        closed.countDown();
+        isClosed = true;
         if (held != null) {
             held.close();
         }

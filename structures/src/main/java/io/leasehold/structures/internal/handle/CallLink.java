@@ -7,6 +7,7 @@ import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.internal.resident.Declined;
 import io.leasehold.lease.internal.resident.ResidentCaller;
+import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.structures.AccessPath;
 import io.leasehold.structures.internal.memory.Access;
 import io.leasehold.structures.internal.memory.Memory;
@@ -314,7 +315,8 @@ public final class CallLink {
         }
 
         private byte[] send(byte[] request, boolean isUpdate) {
-            return request.length > ResidentCaller.REQUEST_BYTES_MAX && caller.hasStream()
+            // On the stream a renewal or a listener might wait for a virtual thread that reads for all, and has no carrier.
+            return (request.length > ResidentCaller.REQUEST_BYTES_MAX || Threads.isVital()) && caller.hasStream()
                     ? caller.callAndWait(StructureCalls.PROVIDER, request, isUpdate, CALL_TIMEOUT)
                     : caller.callEngine(StructureCalls.PROVIDER, request, isUpdate, CALL_TIMEOUT);
         }

@@ -8,6 +8,8 @@ import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.call.Caller;
+import io.leasehold.rdma.internal.shared.Threads;
+import io.leasehold.rdma.internal.shared.Workers;
 import io.leasehold.structures.internal.replicated.Checkups;
 import io.leasehold.structures.internal.replicated.ClusterClient;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
@@ -43,6 +45,8 @@ public final class ClusterLocks {
     private final Pacing pacing;
     private final Semaphore places = new Semaphore(WAITERS_MAX, true);
     private final AtomicBoolean hasWarned = new AtomicBoolean();
+    /// Each cluster has its own, so that a silent one costs no hold on another.
+    private final Workers renewers = Workers.overflowing(Threads.WORKERS_MAX, true);
     private volatile ClusterClient client;
     /// A cluster that has granted a replicated lock never returns to unreplicated ones.
     private volatile boolean hasGranted;
@@ -61,6 +65,10 @@ public final class ClusterLocks {
 
     Deadline begin(String what) {
         return client.begin(what);
+    }
+
+    Workers renewers() {
+        return renewers;
     }
 
     UUID newHolder() {

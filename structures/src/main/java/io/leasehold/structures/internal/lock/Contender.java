@@ -78,7 +78,7 @@ public final class Contender {
     public Optional<Hold> attempt(Duration timeout, BooleanSupplier isCancelled) {
         // The search for a leader cannot be interrupted.
         CompletableFuture<Optional<Hold>> begun =
-                CompletableFuture.supplyAsync(() -> attempt(timeout), Threads.virtual("leasehold-lock-attempt")::start);
+                CompletableFuture.supplyAsync(() -> attempt(timeout), Threads.waiter("leasehold-lock-attempt")::start);
         while (true) {
             try {
                 return Uninterruptibles.getUninterruptibly(begun, Tenure.WAIT);
@@ -134,7 +134,7 @@ public final class Contender {
                 return Optional.empty();
             }
             hold = RenewedHold.begin(new Replicated(locks, name, holder, answer.token()), answer.termMillis(), askedNanos,
-                    deadline.pacing());
+                    deadline.pacing(), locks.renewers());
         } while (hold.isEmpty());
         return hold;
     }
@@ -148,7 +148,8 @@ public final class Contender {
                 if (locks.areReplicated(deadline)) {
                     return acquire();
                 }
-                hold = RenewedHold.begin(new Unreplicated(locks, tenure), LockRequest.TERM_MILLIS, askedNanos, deadline.pacing());
+                hold = RenewedHold.begin(new Unreplicated(locks, tenure), LockRequest.TERM_MILLIS, askedNanos, deadline.pacing(),
+                        locks.renewers());
             }
             CompletableFuture<Void> _ = tenure.whenLost().thenRun(hold.get()::lose);
             return hold;

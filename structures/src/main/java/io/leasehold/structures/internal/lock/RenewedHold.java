@@ -1,17 +1,21 @@
 package io.leasehold.structures.internal.lock;
 
-import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.LeaseException;
-import io.leasehold.rdma.internal.shared.Threads;
+import io.leasehold.rdma.internal.shared.Notice;
+import io.leasehold.rdma.internal.shared.Workers;
+import io.leasehold.structures.internal.async.HoldTimer;
 import io.leasehold.structures.internal.retry.Deadline;
 import io.leasehold.structures.internal.retry.Pacing;
 import io.leasehold.structures.internal.retry.TimeLimit;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 
 /// A hold that a durable cluster's log confirms again and again. It lasts for one term from the start of the last request that was
 /// confirmed, by the client's own clock. Thread-safe.
@@ -21,11 +25,13 @@ final class RenewedHold implements Hold {
     private final Claim claim;
     private final long termNanos;
     private final Pacing pacing;
-    private final CountDownLatch over = new CountDownLatch(1);
-    private final CompletableFuture<Void> lost = new CompletableFuture<>();
+    private final Workers workers;
+    private final AtomicBoolean isOver = new AtomicBoolean();
+    private final AtomicBoolean isRenewalQueued = new AtomicBoolean();
+    private final AtomicLong confirmedNanos;
+    private final Notice lost = new Notice("leasehold-lock-lost");
     private final CompletableFuture<Void> released = new CompletableFuture<>();
-    // Guarded by this.
-    private long confirmedNanos;
+    private volatile @Nullable Future<?> timer;
 
     /// What the client has at the nodes.
     interface Claim {
@@ -42,38 +48,48 @@ final class RenewedHold implements Hold {
         }
     }
 
-    private RenewedHold(Claim claim, long termNanos, long askedNanos, Pacing pacing) {
+    private RenewedHold(Claim claim, long termNanos, long askedNanos, Pacing pacing, Workers workers) {
         this.claim = claim;
         this.termNanos = termNanos;
         this.pacing = pacing;
-        confirmedNanos = askedNanos;
+        this.workers = workers;
+        confirmedNanos = new AtomicLong(askedNanos);
     }
 
     /// Returns nothing if the request that began at `askedNanos` has left too little of the term to rely on.
-    static Optional<Hold> begin(Claim claim, int termMillis, long askedNanos, Pacing pacing) {
-        RenewedHold hold = new RenewedHold(claim, TimeUnit.MILLISECONDS.toNanos(termMillis), askedNanos, pacing);
+    static Optional<Hold> begin(Claim claim, int termMillis, long askedNanos, Pacing pacing, Workers workers) {
+        RenewedHold hold = new RenewedHold(claim, TimeUnit.MILLISECONDS.toNanos(termMillis), askedNanos, pacing, workers);
         if (hold.remainingNanos() < hold.termNanos * 2 / 3) {
             return Optional.empty();
         }
-        Threads.virtual("leasehold-lock").start(hold::keep);
+        hold.keepLater();
         return Optional.of(hold);
     }
 
-    private synchronized long remainingNanos() {
-        return termNanos - (pacing.clock().getAsLong() - confirmedNanos);
+    private long remainingNanos() {
+        return termNanos - (pacing.clock().getAsLong() - confirmedNanos.get());
     }
 
     private Deadline deadline(long nanos) {
         return TimeLimit.fixed(Duration.ofNanos(Math.max(0, nanos))).start(pacing, "keeping a lock");
     }
 
+    private void keepLater() {
+        timer = HoldTimer.after(Math.min(termNanos / RENEWALS_PER_TERM, remainingNanos()), this::keep);
+    }
+
+    /// A renewal that waits for a silent leader holds up neither the next one nor the news of a loss.
     private void keep() {
-        try {
-            while (!Uninterruptibles.awaitUninterruptibly(over, Duration.ofNanos(Math.min(termNanos / RENEWALS_PER_TERM, remainingNanos())))
-                    && isKept()) {
-                // A renewal that waits for a silent leader must hold up neither the next one nor the news of a loss.
-                Threads.virtual("leasehold-lock-renewal").start(this::renew);
+        if (isInTime()) {
+            keepLater();
+            if (isRenewalQueued.compareAndSet(false, true)) {
+                workers.start("leasehold-lock-renewal", this::renew);
             }
+        }
+    }
+
+    private void release() {
+        try {
             claim.release(deadline(remainingNanos()));
         } catch (LeaseException | IllegalStateException _) {
             // The claim ends with its term.
@@ -83,6 +99,10 @@ final class RenewedHold implements Hold {
     }
 
     private void renew() {
+        isRenewalQueued.set(false);
+        if (!isKept()) {
+            return;
+        }
         Deadline deadline = deadline(termNanos);
         try {
             if (claim.renew(deadline)) {
@@ -98,17 +118,33 @@ final class RenewedHold implements Hold {
         }
     }
 
-    private synchronized void confirm(long askedNanos) {
-        if (isKept() && askedNanos - confirmedNanos > 0) {
-            confirmedNanos = askedNanos;
+    private void confirm(long askedNanos) {
+        if (isKept()) {
+            confirmedNanos.updateAndGet(last -> askedNanos - last > 0 ? askedNanos : last);
         }
     }
 
-    private synchronized void signalLoss() {
-        if (over.getCount() > 0) {
-            over.countDown();
-            Threads.virtual("leasehold-lock-lost").start(() -> lost.complete(null));
+    private void signalLoss() {
+        if (finish()) {
+            lost.give();
         }
+    }
+
+    /// Returns whether this call has ended the hold.
+    private boolean finish() {
+        if (!isOver.compareAndSet(false, true)) {
+            return false;
+        }
+        Optional.ofNullable(timer).ifPresent(next -> next.cancel(false));
+        workers.start("leasehold-lock-release", this::release);
+        return true;
+    }
+
+    private boolean isInTime() {
+        if (remainingNanos() <= 0) {
+            signalLoss();
+        }
+        return !isOver.get();
     }
 
     @Override
@@ -117,16 +153,16 @@ final class RenewedHold implements Hold {
     }
 
     @Override
-    public synchronized boolean isKept() {
-        if (remainingNanos() <= 0 || !claim.isIntact()) {
+    public boolean isKept() {
+        if (!isOver.get() && !claim.isIntact()) {
             signalLoss();
         }
-        return over.getCount() > 0;
+        return isInTime();
     }
 
     @Override
     public CompletableFuture<Void> whenLost() {
-        return lost.copy();
+        return lost.newFuture();
     }
 
     @Override
@@ -138,11 +174,7 @@ final class RenewedHold implements Hold {
 
     @Override
     public boolean end() {
-        boolean wasKept;
-        synchronized (this) {
-            wasKept = isKept();
-            over.countDown();
-        }
+        boolean wasKept = isKept() && finish();
         released.join();
         return wasKept;
     }

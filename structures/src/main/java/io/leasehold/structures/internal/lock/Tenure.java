@@ -12,15 +12,20 @@ import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.Placement;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.internal.names.ReservedNames;
+import io.leasehold.rdma.internal.shared.Notice;
 import io.leasehold.rdma.internal.shared.Threads;
+import io.leasehold.rdma.internal.shared.Workers;
+import io.leasehold.structures.internal.async.HoldTimer;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
 
 /// A hold on an unreplicated lock. Thread-safe.
 ///
@@ -37,13 +42,15 @@ public final class Tenure implements Hold {
     private static final int CHANGES_PER_LIFE = 4;
     /// A client raises a token by so much without asking the node for the time.
     private static final long STEP_MICROS = TimeUnit.SECONDS.toMicros(1);
+    /// A change of cells may come late by most of a lease's life, but one that stood still half-way would block all later ones.
+    private static final Workers MOVERS = Workers.queueing(16);
 
     private final Cells cells;
     private final long token;
-    private final CountDownLatch over = new CountDownLatch(1);
-    private final CompletableFuture<Void> lost = new CompletableFuture<>();
-    // Guarded by this.
-    private Lease lease;
+    private final Notice lost = new Notice("leasehold-lock-lost");
+    /// `null` when the hold is over.
+    private final AtomicReference<@Nullable Lease> lease;
+    private volatile @Nullable Future<?> timer;
 
     /// @param life the longest that the node lets a lease live
     private record Cells(Session session, NamedMemory memory, Duration life) {
@@ -59,7 +66,7 @@ public final class Tenure implements Hold {
 
     private Tenure(Cells cells, Lease lease, long token) {
         this.cells = cells;
-        this.lease = lease;
+        this.lease = new AtomicReference<>(lease);
         this.token = token;
     }
 
@@ -67,6 +74,11 @@ public final class Tenure implements Hold {
     ///
     /// @throws LeaseConflictException if the lock was freed meanwhile; even `tryLock` then has to try again
     public static Optional<Tenure> begin(Session session, String name, Duration timeout, InstantSource wallClock) {
+        // A contender that stood still with one cell would keep the holder from changing to it.
+        return Threads.offCarrier(Threads.waiter("leasehold-lock-attempt"), () -> attempt(session, name, timeout, wallClock));
+    }
+
+    private static Optional<Tenure> attempt(Session session, String name, Duration timeout, InstantSource wallClock) {
         // A lock lies beside its name. A holder on another node would not notice that a restart has given the name away.
         NamedMemory memory = session.openOrCreate(name, ReservedNames.LOCK_BYTES,
                 session.isOfCluster() ? Placement.on(session.roster().lockNode()) : Placement.anywhere());
@@ -114,27 +126,23 @@ public final class Tenure implements Hold {
 
     private void start(Lease first) {
         watch(first);
-        Threads.virtual("leasehold-lock").start(this::keep);
+        moveLater(1);
     }
 
     private void watch(Lease watched) {
-        watched.onLost(() -> {
-            if (isCurrent(watched)) {
-                lose();
-            }
-        });
+        watched.onLost(() -> loseIfCurrent(watched));
     }
 
-    private synchronized boolean isCurrent(Lease other) {
-        return lease.equals(other);
+    private void moveLater(int cell) {
+        timer = HoldTimer.after(cells.period().toNanos(), () -> MOVERS.start("leasehold-lock", () -> keep(cell)));
     }
 
-    private void keep() {
+    private void keep(int cell) {
         try {
-            for (int cell = 1; !over.await(cells.period().toNanos(), TimeUnit.NANOSECONDS);) {
-                cell = moveTo(cell) ? 1 - cell : cell;
+            if (isKept()) {
+                moveLater(moveTo(cell) ? 1 - cell : cell);
             }
-        } catch (InterruptedException | IllegalStateException _) {
+        } catch (IllegalStateException _) {
             // The client has been closed.
             lose();
         }
@@ -148,31 +156,36 @@ public final class Tenure implements Hold {
             // The present lease lasts for some more attempts, and reports its own end.
             return false;
         }
-        Lease left = exchange(next);
+        Lease left = lease.get();
+        if (left == null || !isKept() || !lease.compareAndSet(left, next)) {
+            next.close();
+            return false;
+        }
         // Closing may wait for an unreachable node, which must not delay the signal.
         watch(next);
         left.close();
-        return !left.equals(next);
+        return true;
     }
 
-    /// Returns the lease that is not needed.
-    private synchronized Lease exchange(Lease next) {
-        if (!isKept()) {
-            return next;
+    private void loseIfCurrent(Lease suspect) {
+        if (lease.compareAndSet(suspect, null)) {
+            signalLoss(suspect);
         }
-        Lease left = lease;
-        lease = next;
-        return left;
     }
 
     @Override
-    public synchronized void lose() {
-        if (over.getCount() > 0) {
-            over.countDown();
-            lease.relinquishNow();
-            // The program's action must not hold up a thread of the session.
-            Threads.virtual("leasehold-lock-lost").start(() -> lost.complete(null));
-        }
+    public void lose() {
+        Optional.ofNullable(lease.getAndSet(null)).ifPresent(this::signalLoss);
+    }
+
+    private void signalLoss(Lease last) {
+        stopTimer();
+        lost.give();
+        last.relinquishNow();
+    }
+
+    private void stopTimer() {
+        Optional.ofNullable(timer).ifPresent(next -> next.cancel(false));
     }
 
     @Override
@@ -181,28 +194,28 @@ public final class Tenure implements Hold {
     }
 
     @Override
-    public synchronized boolean isKept() {
-        if (!lease.isLive()) {
-            lose();
+    public boolean isKept() {
+        for (Lease current = lease.get(); current != null; current = lease.get()) {
+            if (current.isLive()) {
+                return true;
+            }
+            loseIfCurrent(current);
         }
-        return over.getCount() > 0;
+        return false;
     }
 
     @Override
     public CompletableFuture<Void> whenLost() {
-        return lost.copy();
+        return lost.newFuture();
     }
 
     @Override
     public boolean end() {
-        Lease last;
-        boolean wasKept;
-        synchronized (this) {
-            wasKept = isKept();
-            over.countDown();
-            last = lease;
+        Lease last = isKept() ? lease.getAndSet(null) : null;
+        if (last != null) {
+            stopTimer();
+            last.close();
         }
-        last.close();
-        return wasKept;
+        return last != null;
     }
 }

@@ -3,7 +3,7 @@ package io.leasehold.structures.internal.map;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.rdma.internal.shared.Threads;
-import io.leasehold.structures.internal.async.HandleTimer;
+import io.leasehold.structures.internal.async.HoldTimer;
 import io.leasehold.structures.internal.map.feed.Event;
 import io.leasehold.structures.internal.map.layout.MapRoot;
 import io.leasehold.structures.internal.map.managed.ManagedCalls;
@@ -81,7 +81,7 @@ public final class Load<K, V> {
     }
 
     private void renewLater() {
-        renewal = HandleTimer.after(ManagedCalls.CLAIM_NANOS / 3, () -> Threads.virtual("leasehold-load").start(() -> {
+        renewal = HoldTimer.after(ManagedCalls.CLAIM_NANOS / 3, () -> Threads.upkeep("leasehold-load").start(() -> {
             if (!isOver) {
                 tell(ManagedCalls.RENEW, Event.NONE);
                 renewLater();

@@ -6,7 +6,6 @@ import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.LeaseExpiredException;
 import io.leasehold.lease.call.Caller;
 import io.leasehold.lease.internal.call.CallConnection;
-import io.leasehold.lease.internal.call.Wakeup;
 import io.leasehold.lease.internal.client.control.CallbackQueue;
 import io.leasehold.lease.internal.client.control.SessionState;
 import io.leasehold.lease.internal.client.control.SessionTimer;
@@ -37,11 +36,12 @@ import org.jspecify.annotations.Nullable;
 
 /// The calls of a session to its node. Thread-safe.
 ///
-/// The first call starts a virtual thread, which connects, and closes the connection when it has ended; the next call starts another.
+/// The first call has a worker connect, and another one closes the connection when it has ended; the next call connects again.
 /// In between, callers and the completion handler take turns to *advance* the connection. A thread that finds another one at it only
 /// queues its call, and that one sends all that have queued up with one doorbell.
 public final class CallChannel {
     private static final System.Logger LOG = System.getLogger(CallChannel.class.getName());
+    private static final Threads.Starter WORKER = Threads.upkeep("leasehold-calls");
 
     private final Supplier<CallConnection> connector;
     private final SessionState state;
@@ -50,7 +50,6 @@ public final class CallChannel {
     private final Semaphore slots = new Semaphore(Caller.CALLS_MAX);
     private final Queue<ClientCall> queued = new ConcurrentLinkedQueue<>();
     private final Queue<Long> withdrawn = new ConcurrentLinkedQueue<>();
-    private final Wakeup wakeup = new Wakeup();
     private final AtomicBoolean running = new AtomicBoolean();
     private final WaitPolicy policy = new WaitPolicy();
     /// How often the connection is to be advanced. The thread that raises it from 0 does that.
@@ -131,7 +130,7 @@ public final class CallChannel {
     private void enqueue(ClientCall call) {
         queued.add(call);
         if (!running.get() && running.compareAndSet(false, true)) {
-            Threads.virtual("leasehold-calls").start(this::run);
+            WORKER.start(this::connect);
         } else {
             advance();
         }
@@ -186,17 +185,14 @@ public final class CallChannel {
         return running.get();
     }
 
-    private void run() {
-        do {
-            try {
-                connectAndServe();
-            } finally {
-                running.set(false);
-            }
-        } while (!queued.isEmpty() && running.compareAndSet(false, true));
+    private void startOver() {
+        running.set(false);
+        if (!queued.isEmpty() && running.compareAndSet(false, true)) {
+            WORKER.start(this::connect);
+        }
     }
 
-    private void connectAndServe() {
+    private void connect() {
         CallConnection connection;
         try {
             state.requireOpen("call");
@@ -208,24 +204,26 @@ public final class CallChannel {
                 slots.release();
                 fail(call, "the session could not connect", e);
             }
+            startOver();
             return;
         }
-        Line own = new Line(connection);
-        line = own;
         connection.onCompletion(this::advance);
+        line = new Line(connection);
         advance();
-        while (line != null) {
-            wakeup.await();
-        }
+    }
+
+    private void disconnect(Line own) {
         Throwable failure = own.failure;
         if (failure != null) {
             LOG.log(failure instanceof RdmaException ? Level.DEBUG : Level.WARNING, state.node() + ": the call connection broke", failure);
         }
-        own.inFlight.endAll(call -> fail(call, failure == null ? "the session ended" : "the connection broke", failure));
         try {
-            connection.close();
+            own.inFlight.endAll(call -> fail(call, failure == null ? "the session ended" : "the connection broke", failure));
+            own.connection.close();
         } catch (RuntimeException e) {
             LOG.log(Level.WARNING, state.node() + ": the session could not close its call connection", e);
+        } finally {
+            startOver();
         }
     }
 
@@ -242,7 +240,7 @@ public final class CallChannel {
             Line now = line;
             if (now != null && !Outlined.test(exchange, now)) {
                 line = null;
-                wakeup.signal();
+                WORKER.start(() -> disconnect(now));
             }
         } while (!turns.compareAndSet(seen, 0));
     }

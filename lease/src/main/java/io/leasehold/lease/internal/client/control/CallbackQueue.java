@@ -24,8 +24,17 @@ public final class CallbackQueue {
         size.incrementAndGet();
     }
 
-    /// Runs what was added, unless a thread is at it. The caller holds no lock.
+    /// Runs a step of the session itself soon, which must not wait behind the user's callbacks. The caller may hold locks.
+    public void startOwn(Runnable step) {
+        Threads.upkeep("leasehold-session").start(step);
+    }
+
+    /// Runs what was added, unless a thread is at it, or has it run apart if this thread keeps something alive. The caller holds no lock.
     public void run() {
+        if (size.get() > 0 && Threads.isVital()) {
+            runApart();
+            return;
+        }
         while (size.get() > 0 && running.compareAndSet(false, true)) {
             try {
                 runAll();
@@ -39,7 +48,7 @@ public final class CallbackQueue {
     /// in this JVM, or that serve all sessions, as the timer.
     public void runApart() {
         if (size.get() > 0 && starting.compareAndSet(false, true)) {
-            Threads.virtual("leasehold-callbacks").start(() -> {
+            Threads.callback("leasehold-callbacks").start(() -> {
                 starting.set(false);
                 run();
             });

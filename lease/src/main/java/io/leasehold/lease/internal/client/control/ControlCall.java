@@ -47,6 +47,7 @@ public final class ControlCall {
     private volatile @Nullable Object result;
 
     // Guarded by the channel's lock.
+    private boolean isOwn;
     /// Chosen when it is first sent; the same when it is sent again.
     long id;
     /// Whether it was sent, once at least.
@@ -81,6 +82,12 @@ public final class ControlCall {
             @Nullable BiConsumer<ControlCall, Object> onEnd) {
         long now = SystemClock.NANOS.getAsLong();
         return new ControlCall(operation, request, now, now + timeoutNanos, onEnd);
+    }
+
+    /// Marks a call of the session itself, whose `onEnd` runs no code of the user.
+    ControlCall own() {
+        isOwn = true;
+        return this;
     }
 
     /// Whether its answer tells of the node's clock.
@@ -181,7 +188,9 @@ public final class ControlCall {
         }
         result = outcome;
         BiConsumer<ControlCall, Object> action = onEnd;
-        if (action != null) {
+        if (action != null && isOwn) {
+            callbacks.startOwn(() -> action.accept(this, outcome));
+        } else if (action != null) {
             callbacks.add(() -> action.accept(this, outcome));
         }
         Thread parked = waiter;

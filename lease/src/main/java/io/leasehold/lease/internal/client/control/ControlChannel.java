@@ -17,6 +17,7 @@ import io.leasehold.lease.internal.time.SystemClock;
 import io.leasehold.rdma.PostStatus;
 import io.leasehold.rdma.WorkCompletion;
 import io.leasehold.rdma.WorkCompletionOpcode;
+import io.leasehold.rdma.internal.shared.MountedLock;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -45,7 +46,7 @@ public final class ControlChannel {
     private final SessionState state;
     private final ClusterClock clock;
     private final CallbackQueue callbacks;
-    private final ReentrantLock lock = new ReentrantLock();
+    private final ReentrantLock lock = new MountedLock();
     private final AtomicInteger draining = new AtomicInteger();
     private final WorkCompletion completion = new WorkCompletion();
     private final WaitPolicy policy = new WaitPolicy();
@@ -172,7 +173,7 @@ public final class ControlChannel {
     public void send(String operation, Request request, long deadlineNanos, @Nullable BiConsumer<ControlCall, Object> onEnd) {
         lock.lock();
         try {
-            begin(List.of(new ControlCall(operation, request, deadlineNanos, onEnd)));
+            begin(List.of(new ControlCall(operation, request, deadlineNanos, onEnd).own()));
         } finally {
             lock.unlock();
             deliver();
@@ -495,7 +496,7 @@ public final class ControlChannel {
             onEnded.run();
         }
         if (call.abandoned) {
-            callbacks.add(() -> onUnwanted.accept(call.request(), reply));
+            callbacks.startOwn(() -> onUnwanted.accept(call.request(), reply));
         }
         call.end(reply, callbacks);
         if (ready && places.isSomethingWaiting()) {
@@ -522,7 +523,7 @@ public final class ControlChannel {
         }
         if (ready) {
             ready = false;
-            callbacks.add(onBroken);
+            callbacks.startOwn(onBroken);
         }
     }
 }

@@ -1,6 +1,7 @@
 package io.leasehold.lease.internal.client.data;
 
 import io.leasehold.lease.internal.client.control.SessionState;
+import io.leasehold.rdma.internal.shared.MountedLock;
 import java.util.List;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
@@ -8,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /// Chains that wait to be posted, first come, first served; linked through the chains themselves, so that waiting allocates
 /// nothing.
 final class Backlog {
-    private final ReentrantLock lock = new ReentrantLock();
+    private final ReentrantLock lock = new MountedLock();
     private @Nullable WorkChain first;
     private @Nullable WorkChain last;
     // Counts a polled chain until it is settled: whoever makes room while it is in a poster's hands must see that somebody waits.

@@ -88,12 +88,21 @@ public final class ChainPath {
 
     /// As [#submit(WorkChain)], for a chain that no thread waits for.
     public void submit(WorkChain chain, Runnable onEnd) {
+        submit(chain, onEnd, callbacks::add);
+    }
+
+    /// The same for a chain of the session itself, whose `onEnd` runs no code of the user.
+    public void submitOwn(WorkChain chain, Runnable onEnd) {
+        submit(chain, onEnd, callbacks::startOwn);
+    }
+
+    private void submit(WorkChain chain, Runnable onEnd, Consumer<Runnable> runner) {
         chain.startNanos = SystemClock.NANOS.getAsLong();
-        chain.onEnd = () -> {
+        chain.onEnd = () -> runner.accept(() -> {
             chain.onEnd = null;
             chain.startNanos = 0;
             onEnd.run();
-        };
+        });
         submit(chain);
     }
 
@@ -295,6 +304,14 @@ public final class ChainPath {
         callbacks.run();
     }
 
+    /// Takes the completions that are due, since the device's thread may be held up in a callback of the user.
+    public void catchUp() {
+        if (onTheWay() > 0) {
+            drain();
+            completions.stopPolling();
+        }
+    }
+
     /// See [CompletionQueue#stopPolling()].
     void stopPolling() {
         completions.stopPolling();
@@ -439,7 +456,7 @@ public final class ChainPath {
         long use = chain.use();
         chain.setState(WorkChain.ENDED);
         if (onEnd != null) {
-            callbacks.add(onEnd);
+            onEnd.run();
             return;
         }
         Thread waiter = chain.waiter;

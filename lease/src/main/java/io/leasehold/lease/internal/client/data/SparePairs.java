@@ -7,6 +7,7 @@ import io.leasehold.lease.internal.client.control.SessionState;
 import io.leasehold.lease.internal.time.SystemClock;
 import io.leasehold.rdma.QueuePair;
 import io.leasehold.rdma.QueuePairState;
+import io.leasehold.rdma.internal.shared.MountedLock;
 import io.leasehold.rdma.internal.shared.Threads;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,7 +26,7 @@ public final class SparePairs {
     private final Connector connector;
     private final SessionState state;
     private final long connectNanos;
-    private final ReentrantLock lock = new ReentrantLock();
+    private final ReentrantLock lock = new MountedLock();
     private final Condition changed = lock.newCondition();
     // Guarded by the lock.
     private final @Nullable QueuePair[] spares;
@@ -129,7 +130,7 @@ public final class SparePairs {
                     spares[index] = null;
                     connecting[index] = true;
                     int of = index;
-                    Threads.virtual("leasehold-reconnect-" + index).start(() -> connect(of, broken));
+                    Threads.upkeep("leasehold-reconnect-" + index).start(() -> connect(of, broken));
                 }
             }
         } finally {

@@ -29,7 +29,7 @@ public final class HeldSeal implements HeapSeal {
         this.seal = seal;
         core.call("seal " + heap.name(), new Seal(heap.id(), seal, true), Done.class);
         Request extension = new Seal(heap.id(), seal, false);
-        extensions = SessionTimer.every(PERIOD_NANOS, () -> Threads.virtual("leasehold-seal").start(() -> tryCall(extension)));
+        extensions = SessionTimer.every(PERIOD_NANOS, () -> Threads.upkeep("leasehold-seal").start(() -> tryCall(extension)));
     }
 
     @Override

@@ -82,7 +82,7 @@ public final class LeaseEnding {
 
     /// On a thread of its own: users may want to wait for operations, and whoever found the loss is busy letting operations go on.
     private static void run(Runnable action) {
-        Threads.virtual("leasehold-lease-lost").start(action);
+        Threads.callback("leasehold-lease-lost").start(action);
     }
 
     /// Why `what`, which names the lease, cannot be done any more.

@@ -19,6 +19,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Request;
 import io.leasehold.lease.internal.settings.LeaseEvents;
 import io.leasehold.lease.internal.time.SystemClock;
 import io.leasehold.rdma.QueuePairState;
+import io.leasehold.rdma.internal.shared.MountedLock;
 import io.leasehold.rdma.internal.shared.Threads;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -54,7 +55,7 @@ public final class Recovery {
     private final SparePairs spares;
     private final long timeoutNanos;
 
-    private final ReentrantLock lock = new ReentrantLock();
+    private final ReentrantLock lock = new MountedLock();
     // Guarded by the lock.
     private final Deque<DataPair> broken = new ArrayDeque<>();
     private boolean running;
@@ -100,7 +101,7 @@ public final class Recovery {
         } finally {
             lock.unlock();
         }
-        Threads.virtual("leasehold-recovery").start(this::recoverAll);
+        Threads.upkeep("leasehold-recovery").start(this::recoverAll);
     }
 
     private void recoverAll() {
@@ -137,7 +138,7 @@ public final class Recovery {
     /// Closes a pair that nothing is on the way on, and that nobody posts to any more, and has another connected; waits for neither. To
     /// close one takes as long as its threads and its peer need to end, and the next pair may break meanwhile.
     private void closeAndReconnect(DataPair pair) {
-        Threads.virtual("leasehold-recovery-close").start(() -> {
+        Threads.upkeep("leasehold-recovery-close").start(() -> {
             try {
                 pair.queuePair.close();
             } finally {

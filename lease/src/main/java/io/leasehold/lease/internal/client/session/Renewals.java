@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.concurrent.Future;
 
 /// Extends leases of a session at half-life, again and again, until they end or can live no longer. Those that are due at about the same
-/// time go together, with one doorbell. Runs on the session timer and on the threads that deliver completions, and never waits.
+/// time go together, with one doorbell. Runs on the session timer and on workers, and never waits.
 /// Thread-safe.
 final class Renewals {
     private static final System.Logger LOG = System.getLogger(Renewals.class.getName());
@@ -151,7 +151,7 @@ final class Renewals {
         }
         session.state().requireOpen("extension");
         chain.prepareState(WorkChain.READY);
-        session.path().submit(chain, () -> {
+        session.path().submitOwn(chain, () -> {
             List<Renewal> living = new ArrayList<>(moving.size());
             long latestNodeNanos = session.clock().latestNodeNanos();
             for (int i = 0; i < moving.size(); i++) {

@@ -47,6 +47,7 @@ import io.leasehold.lease.internal.time.SystemClock;
 import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.RdmaDevice;
 import io.leasehold.rdma.RdmaException;
+import io.leasehold.rdma.internal.shared.Notice;
 import io.leasehold.rdma.internal.shared.Threads;
 import java.util.List;
 import java.util.Map;
@@ -95,7 +96,7 @@ public final class SessionCore implements Informant {
     private final Map<Long, Block> blocks = new ConcurrentHashMap<>();
     private final Departures departures;
     private final HeapNotices notices;
-    private final CompletableFuture<Void> ended = new CompletableFuture<>();
+    private final Notice ended = new Notice("leasehold-session-ended");
     private final Recovery recovery;
     private final SessionActivity activity;
     private final AtomicBoolean closing = new AtomicBoolean();
@@ -223,6 +224,7 @@ public final class SessionCore implements Informant {
             return;
         }
         control.endOverdue();
+        path.catchUp();
         batches.endOverdue(SystemClock.NANOS.getAsLong() - timeoutNanos);
         callbacks.runApart();
         recovery.inspect();
@@ -232,7 +234,7 @@ public final class SessionCore implements Informant {
     private void mend() {
         if (state.isOpen()) {
             ending.incrementAndGet();
-            Threads.virtual("leasehold-control-reconnect").start(() -> {
+            Threads.upkeep("leasehold-control-reconnect").start(() -> {
                 try {
                     life().mend(this);
                 } finally {
@@ -250,7 +252,7 @@ public final class SessionCore implements Informant {
             return;
         }
         LOG.log(System.Logger.Level.DEBUG, "{0}: the session ended: {1}", state.node(), detail);
-        Threads.virtual("leasehold-session-end").start(() -> {
+        Threads.upkeep("leasehold-session-end").start(() -> {
             try {
                 calls.close();
                 control.close();
@@ -259,7 +261,7 @@ public final class SessionCore implements Informant {
                 leases.close(Loss.SESSION_LOST);
             } finally {
                 ending.decrementAndGet();
-                ended.complete(null);
+                ended.give();
             }
         });
     }
@@ -285,7 +287,7 @@ public final class SessionCore implements Informant {
         recovery.close();
         path.close();
         awaitFree(SystemClock.NANOS.getAsLong() + timeoutNanos / CLOSE_SHARE);
-        ended.complete(null);
+        ended.giveNow();
     }
 
     /// Frees the memory as soon as nothing uses it; if that takes too long, because somebody is still at it, the timer goes on
@@ -473,7 +475,7 @@ public final class SessionCore implements Informant {
     }
 
     public CompletableFuture<Void> whenEnded() {
-        return ended.copy();
+        return ended.newFuture();
     }
 
     /// The caller of a heap or named memory of this node, if the node offers calls.

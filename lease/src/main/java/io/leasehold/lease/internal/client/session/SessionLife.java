@@ -1,6 +1,5 @@
 package io.leasehold.lease.internal.client.session;
 
-import com.google.common.base.Throwables;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.lease.ClusterMember;
 import io.leasehold.lease.NodeUnavailableException;
@@ -21,8 +20,8 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
@@ -61,6 +60,7 @@ public final class SessionLife {
     private final CountDownLatch closed = new CountDownLatch(1);
     /// Held while an idle session is closed or replaced, and while a successor is published.
     private final ReentrantLock changing = new ReentrantLock();
+    private final AtomicReference<CompletableFuture<Void>> resuming = new AtomicReference<>(CompletableFuture.completedFuture(null));
     private final ResumableSession first;
     private volatile ResumableSession latest;
     private volatile @Nullable RuntimeException lastFailure;
@@ -176,38 +176,53 @@ public final class SessionLife {
     void releaseIfIdle() {
         SessionCore core = latest.current();
         if (core.state().isOpen() && core.state().holdings().endIfIdle(core::hasLeasesOrBatches)) {
-            Threads.virtual("leasehold-idle").start(() -> change(core::close));
+            Threads.upkeep("leasehold-idle").start(() -> change(core::close));
         }
     }
 
     /// Connects another session in place of an idle one, which has left nothing at the node. If the node is unreachable or has restarted,
     /// the session ends just as it would have while connected.
     void resume(SessionCore idle) {
+        while (awaitsResumption(idle)) {
+            CompletableFuture<Void> last = Objects.requireNonNull(resuming.get());
+            CompletableFuture<Void> next = new CompletableFuture<>();
+            // An interrupt of the caller would close the sockets, and a virtual thread might keep the lock for want of a carrier.
+            boolean starts = last.isDone() && resuming.compareAndSet(last, next);
+            if (starts) {
+                CompletableFuture<Void> _ = next.completeAsync(() -> {
+                    change(() -> replace(idle));
+                    return null;
+                }, Threads.upkeep("leasehold-resume")::start);
+            }
+            if (starts || !last.isDone()) {
+                Threads.await(starts ? next : last);
+            }
+        }
+    }
+
+    private static boolean awaitsResumption(SessionCore idle) {
+        return idle.equals(idle.resumable().current) && idle.state().isIdle();
+    }
+
+    private void replace(SessionCore idle) {
+        if (!awaitsResumption(idle)) {
+            return;
+        }
         ResumableSession session = idle.resumable();
-        change(() -> {
-            if (!idle.equals(session.current) || !idle.state().isIdle()) {
-                return;
+        idle.close();
+        try {
+            SessionCore next =
+                    persist(CONNECT_PAUSE_NANOS, () -> connect(session), e -> e instanceof NodeUnavailableException ? patienceNanos : 0);
+            if (next.epoch() == idle.epoch()) {
+                next.continueFrom(idle);
+                session.current = next;
+            } else {
+                next.close();
+                idle.state().endIdle(End.UNREACHABLE, RESTARTED, null);
             }
-            idle.close();
-            try {
-                // An interrupt of the caller would close the sockets that it connects, and so end the session.
-                SessionCore next = CompletableFuture.supplyAsync(() -> persist(CONNECT_PAUSE_NANOS, () -> connect(session),
-                        e -> e instanceof NodeUnavailableException ? patienceNanos : 0), Threads.virtual("leasehold-resume")::start).join();
-                if (next.epoch() == idle.epoch()) {
-                    next.continueFrom(idle);
-                    session.current = next;
-                } else {
-                    next.close();
-                    idle.state().endIdle(End.UNREACHABLE, RESTARTED, null);
-                }
-            } catch (CompletionException e) {
-                Throwable cause = Objects.requireNonNull(e.getCause());
-                if (!(cause instanceof NodeUnavailableException)) {
-                    Throwables.throwIfUnchecked(cause);
-                }
-                idle.state().endIdle(End.UNREACHABLE, "it was idle, and could not connect again: " + cause.getMessage(), cause);
-            }
-        });
+        } catch (NodeUnavailableException e) {
+            idle.state().endIdle(End.UNREACHABLE, "it was idle, and could not connect again: " + e.getMessage(), e);
+        }
     }
 
     /// The latest session. If it has ended, this asks for a successor and does not wait.
@@ -245,7 +260,7 @@ public final class SessionLife {
         if (kind != Kind.SINGLE && succeeded.getCount() == 0 && !isClosed() && !latest.isOpen()) {
             CountDownLatch next = new CountDownLatch(1);
             succeeded = next;
-            Threads.virtual("leasehold-successor").start(() -> {
+            Threads.waiter("leasehold-successor").start(() -> {
                 try {
                     succeed(latest);
                 } catch (RuntimeException e) {

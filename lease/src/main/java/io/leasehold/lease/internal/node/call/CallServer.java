@@ -2,7 +2,6 @@ package io.leasehold.lease.internal.node.call;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.lease.internal.call.CallConnection;
-import io.leasehold.lease.internal.call.Wakeup;
 import io.leasehold.lease.internal.protocol.MalformedMessageException;
 import io.leasehold.rdma.Link;
 import io.leasehold.rdma.RdmaException;
@@ -13,24 +12,28 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReentrantLock;
 
-/// Serves one call connection on a virtual thread. Each session has its own, so sessions run in parallel, and a slow or faulty one
-/// delays only itself. Thread-safe.
+/// Serves one call connection, on a worker while it has work. Each session has its own, so sessions run in parallel, and a slow or faulty
+/// one delays only itself. Thread-safe.
 ///
-/// Over TCP and shared memory the connection has a thread of its own that reads it. That thread serves what it has read if the virtual
-/// thread is idle, because waking another thread takes as long as the whole call.
+/// Over TCP and shared memory the connection has a thread that reads it. That thread serves what it has read if no worker does, because
+/// waking another thread takes as long as the whole call.
 final class CallServer implements Executor {
     private static final System.Logger LOG = System.getLogger(CallServer.class.getName());
+    private static final Threads.Starter WORKER = Threads.upkeep("leasehold-node-calls");
 
     private final CallConnection connection;
     private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
-    private final Wakeup wakeup = new Wakeup();
+    /// How often a worker was asked for. The thread that raises it from 0 starts one, and [#start] counts as the first.
+    private final AtomicInteger signals = new AtomicInteger(1);
     private final CountDownLatch ended = new CountDownLatch(1);
     private final AtomicBoolean isStopped = new AtomicBoolean();
     /// Its holder is the *connection's thread* for the dispatcher.
     private final ReentrantLock turn = new ReentrantLock();
     private volatile boolean hasFailed;
+    private volatile Runnable round = () -> { };
 
     CallServer(CallConnection connection) {
         this.connection = connection;
@@ -40,31 +43,41 @@ final class CallServer implements Executor {
         return connection.equals(other);
     }
 
-    /// Starts the thread, which owns the connection from now on, and runs `onEnd` after it has closed it.
+    /// Owns the connection from now on, and runs `onEnd` after it has closed it.
     void start(CallDispatcher dispatcher, Runnable onEnd) {
-        Threads.virtual("leasehold-node-calls").start(() -> {
-            try (connection) {
-                serve(dispatcher);
+        round = () -> serve(dispatcher, onEnd);
+        WORKER.start(() -> {
+            try {
+                connection.onCompletion(() -> onCompletion(dispatcher));
             } catch (RuntimeException e) {
-                LOG.log(Level.WARNING, "the node could not close a call connection", e);
-            } finally {
-                onEnd.run();
-                ended.countDown();
+                LOG.log(Level.DEBUG, "a call connection broke before it was served", e);
+                hasFailed = true;
             }
+            round.run();
         });
     }
 
-    private void serve(CallDispatcher dispatcher) {
-        try {
-            connection.onCompletion(() -> onCompletion(dispatcher));
-            while (isRunning()) {
-                turn.lock();
-                advanceAndUnlock(dispatcher);
-                if (isRunning()) {
-                    wakeup.await();
-                }
-            }
-        } finally {
+    private void signal() {
+        if (signals.getAndIncrement() == 0) {
+            WORKER.start(round);
+        }
+    }
+
+    private void serve(CallDispatcher dispatcher, Runnable onEnd) {
+        signals.set(1);
+        turn.lock();
+        advanceAndUnlock(dispatcher);
+        if (!isRunning()) {
+            // The signals stay above 0, so this is the last worker.
+            close(dispatcher, onEnd);
+        } else if (!signals.compareAndSet(1, 0)) {
+            // A connection that always has work must not keep its worker from the others.
+            WORKER.start(round);
+        }
+    }
+
+    private void close(CallDispatcher dispatcher, Runnable onEnd) {
+        try (connection) {
             turn.lock();
             try {
                 hasFailed = true;
@@ -72,6 +85,11 @@ final class CallServer implements Executor {
             } finally {
                 turn.unlock();
             }
+        } catch (RuntimeException e) {
+            LOG.log(Level.WARNING, "the node could not close a call connection", e);
+        } finally {
+            onEnd.run();
+            ended.countDown();
         }
     }
 
@@ -86,7 +104,7 @@ final class CallServer implements Executor {
             advanceAndUnlock(dispatcher);
         }
         if (!hasTurn || hasFailed) {
-            wakeup.signal();
+            signal();
         }
     }
 
@@ -109,7 +127,7 @@ final class CallServer implements Executor {
             }
             connection.send(dispatcher.outbox());
             if (!tasks.isEmpty()) {
-                wakeup.signal();
+                signal();
             }
             return true;
         } catch (RdmaException e) {
@@ -122,23 +140,23 @@ final class CallServer implements Executor {
         return false;
     }
 
-    /// Runs `task` on the thread, unless that stops first.
+    /// Runs `task` in its next turn, unless the server stops first.
     @Override
     public void execute(Runnable task) {
         if (!isStopped.get()) {
             tasks.add(task);
             if (!turn.isHeldByCurrentThread()) {
-                wakeup.signal();
+                signal();
             }
         }
     }
 
-    /// Makes the thread cancel all calls and close the connection. It does not wait.
+    /// Has a worker cancel all calls and close the connection. It does not wait.
     ///
     /// @return whether this was the first request to stop
     boolean stop() {
         boolean isFirst = !isStopped.getAndSet(true);
-        wakeup.signal();
+        signal();
         return isFirst;
     }
 

@@ -1,5 +1,6 @@
 package io.leasehold.lease.internal.node.call;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.lease.internal.node.grant.NodeSession;
 import io.leasehold.lease.internal.resident.Entrances.Entrance;
 import io.leasehold.lease.internal.resident.GrowingBuffer;
@@ -9,7 +10,7 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -76,9 +77,9 @@ public final class Tenant implements Entrance {
     }
 
     private void awaitDecision(long allocation) {
-        CompletableFuture<Boolean> decided = new CompletableFuture<>();
-        admit(allocation, () -> decided.complete(true));
-        decided.completeOnTimeout(false, ADMISSION_SECONDS, TimeUnit.SECONDS).join();
+        CountDownLatch decided = new CountDownLatch(1);
+        admit(allocation, decided::countDown);
+        boolean _ = Uninterruptibles.awaitUninterruptibly(decided, ADMISSION_SECONDS, TimeUnit.SECONDS);
     }
 
     @Nullable Tenancy find(long allocation) {

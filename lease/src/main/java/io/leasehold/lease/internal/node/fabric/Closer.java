@@ -17,7 +17,7 @@ public final class Closer {
     /// Closes `leaving` soon, and then runs `then`.
     public void close(AutoCloseable leaving, Runnable then) {
         addOpen(1);
-        Threads.virtual("leasehold-node-close").start(() -> {
+        Threads.upkeep("leasehold-node-close").start(() -> {
             try {
                 leaving.close();
             } catch (Exception e) {

@@ -5,6 +5,7 @@ import io.leasehold.lease.HeapKind;
 import io.leasehold.lease.internal.node.memory.FreeRanges.Span;
 import io.leasehold.lease.internal.protocol.ControlMessage.Range;
 import io.leasehold.lease.internal.resident.Declined;
+import io.leasehold.rdma.internal.shared.MountedLock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -38,7 +39,7 @@ public final class Residence {
     private final Executor controlThread;
     private final ReentrantLock serving = new ReentrantLock();
     /// It is fair, so that a busy engine cannot keep the control thread from its deadlines.
-    private final ReentrantLock gate = new ReentrantLock(true);
+    private final ReentrantLock gate = new MountedLock(true);
     private final Runnable collect = this::collect;
     // The gate guards the rest.
     private final ResidentBlocks blocks;
