@@ -54,7 +54,7 @@ final class Admission {
     private Map<Integer, CompletableFuture<Optional<Answer.Status>>> askOthers() {
         return Maps.toMap(IntStream.range(0, listed.size()).filter(node -> node != data.identity().node()).iterator(),
                 node -> CompletableFuture.supplyAsync(() -> client.peers().describe(node, TIMEOUT),
-                        Threads.virtual("leasehold-admission")::start));
+                        Threads.upkeep("leasehold-admission")::start));
     }
 
     /// Whether to take a message of Raft from a node of `cluster`, or of none. It may block.

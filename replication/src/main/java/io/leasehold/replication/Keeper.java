@@ -90,7 +90,7 @@ final class Keeper {
     private void found() {
         Proposer proposer = groups.proposer(CATALOGUE);
         if (proposer != null && proposer.isLeader() && errand.isDone() && !admission.founders().isEmpty()) {
-            errand = CompletableFuture.runAsync(() -> found(proposer), Threads.virtual("leasehold-upkeep")::start);
+            errand = CompletableFuture.runAsync(() -> found(proposer), Threads.upkeep("leasehold-upkeep")::start);
         }
     }
 
@@ -228,7 +228,7 @@ final class Keeper {
                 } catch (RuntimeException e) {
                     LOG.log(e instanceof AccessDeniedException ? Level.WARNING : Level.DEBUG, "node {0}: {1}", self, e.getMessage());
                 }
-            }, Threads.virtual("leasehold-upkeep")::start);
+            }, Threads.upkeep("leasehold-upkeep")::start);
         }
     }
 }

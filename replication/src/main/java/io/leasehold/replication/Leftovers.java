@@ -42,7 +42,7 @@ final class Leftovers {
         List<Integer> found = elsewhere(layout, groups.ids()).map(Layout.Group::id).toList();
         suspects = found;
         inquiry = found.isEmpty() ? CompletableFuture.completedFuture(found)
-                : CompletableFuture.supplyAsync(() -> confirm(found), Threads.virtual("leasehold-upkeep")::start);
+                : CompletableFuture.supplyAsync(() -> confirm(found), Threads.upkeep("leasehold-upkeep")::start);
     }
 
     private Stream<Layout.Group> elsewhere(Layout layout, Collection<Integer> ids) {

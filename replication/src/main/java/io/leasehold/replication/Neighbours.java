@@ -68,7 +68,7 @@ final class Neighbours {
         upgraded.retainAll(members);
         for (int node : members) {
             if (node != self && asking.add(node)) {
-                Threads.virtual("leasehold-neighbour").start(() -> ask(node, aboutObjects));
+                Threads.upkeep("leasehold-neighbour").start(() -> ask(node, aboutObjects));
             }
         }
     }
@@ -118,7 +118,7 @@ final class Neighbours {
         if (time.isEmpty() && clock.getAsLong() - timeAskedNanos >= CLOCK_RETRY_NANOS) {
             timeAskedNanos = clock.getAsLong();
             voters.stream().filter(node -> node != self && !clocks.hasRead(node) && askingTime.add(node))
-                    .forEach(node -> Threads.virtual("leasehold-neighbour").start(() -> askTime(node)));
+                    .forEach(node -> Threads.upkeep("leasehold-neighbour").start(() -> askTime(node)));
         }
         return time;
     }

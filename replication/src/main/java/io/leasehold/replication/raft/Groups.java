@@ -150,6 +150,7 @@ public final class Groups implements AutoCloseable {
     private void serve(int group) throws IOException {
         RaftServer.Division division = server.getDivision(Names.group(group));
         Wakeup.install(division);
+        AppendChain.install(division);
         running.put(group, Running.start(group, division, data.root(), hasForgotten(group), peers, node));
         startedNanos = node.clock().getAsLong();
     }
@@ -438,7 +439,7 @@ public final class Groups implements AutoCloseable {
                 // The leadership has just changed, or a new member has not caught up. The caller comes again.
                 LOG.log(Level.DEBUG, () -> "group " + group + " refused a change", e);
             }
-        }, Threads.virtual("leasehold-groups")::start));
+        }, Threads.upkeep("leasehold-groups")::start));
     }
 
     /// Lets time pass in the groups that this node leads, and takes the snapshots that are due in all.

@@ -1,6 +1,8 @@
 package io.leasehold.replication.raft;
 
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.leasehold.rdma.internal.shared.Threads;
+import io.leasehold.rdma.internal.shared.Timer;
 import io.leasehold.replication.disk.GroupFiles;
 import io.leasehold.replication.disk.Watermark;
 import io.leasehold.replication.state.Catalogue;
@@ -23,7 +25,7 @@ import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
@@ -46,6 +48,7 @@ import org.jspecify.annotations.Nullable;
 
 /// This node's replica of one group, as Ratis drives it. Thread-safe.
 public final class Replica extends BaseStateMachine {
+    private static final Timer WATCH_TIMER = Threads.timer("leasehold-watch-timer");
     private static final Duration APPLIER_WAIT = Duration.ofSeconds(1);
 
     private final int group;
@@ -277,7 +280,11 @@ public final class Replica extends BaseStateMachine {
     CompletableFuture<Boolean> watch(BooleanSupplier condition, Duration timeout) {
         Watch watch = new Watch(condition, new CompletableFuture<>());
         watches.add(watch);
-        watch.ready.completeOnTimeout(false, timeout.toNanos(), TimeUnit.NANOSECONDS).whenComplete((_, _) -> watches.remove(watch));
+        Future<?> timer = WATCH_TIMER.after(timeout.toNanos(), () -> watch.ready.complete(false));
+        watch.ready.whenComplete((_, _) -> {
+            timer.cancel(false);
+            watches.remove(watch);
+        });
         check(watch);
         return watch.ready;
     }

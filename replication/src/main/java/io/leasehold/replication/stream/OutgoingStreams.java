@@ -167,7 +167,7 @@ public final class OutgoingStreams implements Peers.Shortcut, AutoCloseable {
             if (standsNanos == 0 || clock.getAsLong() - attemptNanos >= standsNanos) {
                 int next = standsNanos == 0 ? route : ++route;
                 attemptNanos = clock.getAsLong();
-                attempt = CompletableFuture.supplyAsync(() -> dial(next), Threads.virtual("leasehold-member-dial")::start);
+                attempt = CompletableFuture.supplyAsync(() -> dial(next), Threads.upkeep("leasehold-member-dial")::start);
             }
             return attempt;
         }

@@ -222,7 +222,7 @@ public final class ReplicaReader {
     private synchronized CompletableFuture<Void> startRenewal() {
         client.requireOpen();
         if (renewal == null || renewal.isDone()) {
-            renewal = CompletableFuture.runAsync(this::askLeader, Threads.virtual("leasehold-authority")::start);
+            renewal = CompletableFuture.runAsync(this::askLeader, Threads.upkeep("leasehold-authority")::start);
         }
         return renewal;
     }

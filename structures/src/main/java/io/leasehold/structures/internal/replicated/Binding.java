@@ -39,7 +39,7 @@ final class Binding {
     synchronized Future<Boolean> isGone() {
         long nowNanos = catalogue.pacing().clock().getAsLong();
         if (lookup == null || (lookup.isDone() && nowNanos - lookupNanos > LOOKUP_INTERVAL_NANOS)) {
-            lookup = CompletableFuture.supplyAsync(this::lookUp, Threads.virtual("leasehold-peers")::start);
+            lookup = CompletableFuture.supplyAsync(this::lookUp, Threads.upkeep("leasehold-peers")::start);
             lookupNanos = nowNanos;
         }
         return lookup;

@@ -34,7 +34,7 @@ public final class Checkups {
     public static List<Integer> mayBeEarlier(Peers peers, Layout layout, Duration timeout) {
         Map<Layout.Member, CompletableFuture<Boolean>> asked = Maps.toMap(layout.members(), member -> CompletableFuture.supplyAsync(
                 () -> ask(peers, member.node(), timeout).map(answer -> !(answer instanceof Answer.Health)).orElse(member.directory() != 0),
-                Threads.virtual("leasehold-peers")::start));
+                Threads.upkeep("leasehold-peers")::start));
         return Maps.filterValues(asked, CompletableFuture::join).keySet().stream().map(Layout.Member::node).toList();
     }
 

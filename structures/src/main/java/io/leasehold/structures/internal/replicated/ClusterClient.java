@@ -231,7 +231,7 @@ public final class ClusterClient {
     public CompletableFuture<?> await(Place place, boolean forRoom) {
         CompletableFuture<?> over = new CompletableFuture<>();
         byte[] request = new Request(peers.cluster(), place.group(), new Request.Await(place.slot(), forRoom)).encode();
-        Threads.virtual("leasehold-await").start(() -> {
+        Threads.waiter("leasehold-await").start(() -> {
             try {
                 int leader = contact(place.group()).leader;
                 Answer answer;

@@ -77,7 +77,7 @@ public final class Links {
 
     private Attempt start(int node, @Nullable Attempt last) {
         int route = last == null || !last.link.isCompletedExceptionally() ? 0 : last.route + 1;
-        return new Attempt(CompletableFuture.supplyAsync(() -> connect(node, route), Threads.virtual("leasehold-link")::start), route,
+        return new Attempt(CompletableFuture.supplyAsync(() -> connect(node, route), Threads.upkeep("leasehold-link")::start), route,
                 clock.getAsLong());
     }
 

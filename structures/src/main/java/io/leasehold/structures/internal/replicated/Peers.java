@@ -178,7 +178,7 @@ public final class Peers {
         Set<Integer> former = formerMembers().keySet();
         for (int node : Sets.union(Set.copyOf(known()), former)) {
             if (refreshing.add(node)) {
-                Threads.virtual("leasehold-peers").start(() -> {
+                Threads.upkeep("leasehold-peers").start(() -> {
                     try {
                         describe(node, DESCRIBE_TIMEOUT).ifPresent(status -> {
                             adopt(status.layout());
@@ -280,7 +280,7 @@ public final class Peers {
     /// The members that respond, and lack the type with this signature.
     public List<Integer> lacking(List<String> type) {
         Map<Integer, CompletableFuture<Optional<Answer.Support>>> asked = Maps.toMap(holders(Place.CATALOGUE.group()),
-                node -> CompletableFuture.supplyAsync(() -> support(node, DESCRIBE_TIMEOUT), Threads.virtual("leasehold-peers")::start));
+                node -> CompletableFuture.supplyAsync(() -> support(node, DESCRIBE_TIMEOUT), Threads.upkeep("leasehold-peers")::start));
         return List.copyOf(Maps.filterValues(asked, support -> support.join().filter(said -> !said.types().contains(type)).isPresent())
                 .keySet());
     }
@@ -288,7 +288,7 @@ public final class Peers {
     /// Asks several nodes at once, as [#describe] does.
     public Map<Integer, Optional<Answer.Status>> describeAll(List<Integer> nodes) {
         Map<Integer, CompletableFuture<Optional<Answer.Status>>> asked = Maps.toMap(nodes,
-                node -> CompletableFuture.supplyAsync(() -> describe(node, DESCRIBE_TIMEOUT), Threads.virtual("leasehold-peers")::start));
+                node -> CompletableFuture.supplyAsync(() -> describe(node, DESCRIBE_TIMEOUT), Threads.upkeep("leasehold-peers")::start));
         return Map.copyOf(Maps.transformValues(asked, CompletableFuture::join));
     }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.OutcomeUnknownException;
+import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
 import io.leasehold.structures.internal.replicated.protocol.Command;
 import io.leasehold.structures.internal.replicated.protocol.Layout;
@@ -52,7 +53,7 @@ final class LeaderSearchTest implements Pacing {
     }
 
     private byte[] call(int node, byte[] request, Duration timeout) {
-        if (Thread.currentThread().isVirtual()) {
+        if (Threads.isVital()) {
             throw NodeUnavailableException.of("a search for a newer layout must not move the clock", null);
         }
         pause(Math.min(roundTrip.toNanos(), timeout.toNanos()));

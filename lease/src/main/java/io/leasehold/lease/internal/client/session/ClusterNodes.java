@@ -162,7 +162,7 @@ public final class ClusterNodes implements SessionNodes, Companions.Group {
         if (idleNanos > 0) {
             timers.add(SessionTimer.every(idleNanos / Holdings.QUIET_CHECKS, () -> owned().forEach(SessionLife::releaseIfIdle)));
         }
-        timers.add(SessionTimer.every(POLL_NANOS, () -> Threads.virtual("leasehold-roster").start(this::pollRoster)));
+        timers.add(SessionTimer.every(POLL_NANOS, () -> Threads.upkeep("leasehold-roster").start(this::pollRoster)));
     }
 
     /// Only the roster tells of nodes that have left, and for a list of new ones. The session asks those that it is connected to, in turn.
@@ -198,7 +198,7 @@ public final class ClusterNodes implements SessionNodes, Companions.Group {
             throw new IllegalArgumentException("node " + node + " is outside 0 to " + (NODES_MAX - 1));
         }
         SessionLife known = lives.get(node);
-        return known != null ? known : connect(node);
+        return known != null ? known : Threads.offCarrier(Threads.waiter("leasehold-connect"), () -> connect(node));
     }
 
     private Stream<SessionLife> connected() {

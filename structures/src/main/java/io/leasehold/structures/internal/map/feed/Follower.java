@@ -15,7 +15,7 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/// Reads the event logs of a map, with a virtual thread for each, and passes their events on one at a time. Thread-safe.
+/// Reads the event logs of a map, with a thread for each, and passes their events on one at a time. Thread-safe.
 public final class Follower {
     private static final System.Logger LOG = System.getLogger(Follower.class.getName());
     private static final long OUTAGE_PAUSE_NANOS = 200_000_000;
@@ -52,7 +52,7 @@ public final class Follower {
     }
 
     private void startThread(int partition) {
-        Threads.virtual("leasehold-events-" + name).start(() -> follow(partition));
+        Threads.listener("leasehold-events-" + name).start(() -> follow(partition));
     }
 
     private void follow(int partition) {

@@ -30,7 +30,7 @@ public final class Invalidator {
         if (polling.tryAcquire()) {
             polledNanos = near.now();
             hasPolled = true;
-            Threads.virtual("leasehold-near-cache").start(() -> {
+            Threads.upkeep("leasehold-near-cache").start(() -> {
                 try {
                     readAll(near, hasher, log);
                 } catch (LeaseException | IllegalStateException e) {
