@@ -50,9 +50,9 @@ enum Fault {
     A_SEGMENT_IS_RETIRED_TWICE(Scenario.QUEUE, "structures.internal.queue.Segments", "recycleFirst", "advance", SKIPPED_AS_TRUE),
 
     // ---- RemoteLock
-    A_TOKEN_IS_NOT_STORED(Scenario.LOCK, "structures.internal.lock.Tenure", "begin", "compareAndSwap", SKIPPED),
+    A_TOKEN_IS_NOT_STORED(Scenario.LOCK, "structures.internal.lock.Tenure", "attempt", "compareAndSwap", SKIPPED),
     A_FREED_LOCK_FORGETS_ITS_TOKEN(Scenario.LOCK, "lease.internal.node.UnusedLocks", "opened", "setFirstWord", SKIPPED),
-    A_LOST_LOCK_IS_NOT_REPORTED(Scenario.LOCK, "structures.internal.lock.Tenure", "lose", "complete", SKIPPED),
+    A_LOST_LOCK_IS_NOT_REPORTED(Scenario.LOCK, "structures.internal.lock.Tenure", "signalLoss", "give", SKIPPED),
     TWO_CLIENTS_HOLD_A_LOCK(Scenario.LOCK, "lease.internal.node.memory.RangeLocks", "claim", "forEachConflicting", SKIPPED),
 
     // ---- sweeps
