@@ -106,6 +106,7 @@ final class RestoreUnderClientsTest {
             Job<String> laterJob = jobs.receive(LONG);
             waiting.remove();
             SoftAssertions.assertSoftly(softly -> {
+                softly.assertThat(laterJob.id()).isNotEqualTo(lostJob.id());
                 softly.assertThat(List.copyOf(queue)).containsExactly("last");
                 softly.assertThat(List.of(lost.renew(), lost.acknowledge(), lostJob.renew(), lostJob.acknowledge())).containsOnly(false);
                 softly.assertThat(List.of(early.acknowledge(), later.acknowledge())).containsOnly(true);

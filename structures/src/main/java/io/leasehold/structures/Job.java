@@ -33,8 +33,7 @@ public final class Job<E> {
         element = found.element();
     }
 
-    /// A number that no other job of this queue has had, except one that a restore from a backup has undone. All deliveries have the same,
-    /// but a restore from a dump assigns new ones.
+    /// A number that no other job of this queue has had. All deliveries have the same, but a restore from a dump assigns new ones.
     public long id() {
         return id;
     }

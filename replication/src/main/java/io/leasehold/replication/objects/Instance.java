@@ -135,7 +135,8 @@ public final class Instance<S, O, R> {
     /// Applies operations with the outcome that they would have in the given order.
     ///
     /// @param roomBytes how long those that may grow can be together; the others are refused
-    public List<Answer> apply(List<byte[]> requests, long roomBytes, long timeMicros) throws ExecutionException {
+    /// @param datesIds see [TimedState#dateIds]
+    public List<Answer> apply(List<byte[]> requests, long roomBytes, long timeMicros, boolean datesIds) throws ExecutionException {
         AtomicBoolean isBlocked = new AtomicBoolean();
         Callable<List<Answer>> entry = () -> {
             try {
@@ -146,6 +147,9 @@ public final class Instance<S, O, R> {
                 isBlocked.set(false);
                 if (state instanceof TimedState timed) {
                     timed.advance(timeMicros);
+                    if (datesIds) {
+                        timed.dateIds();
+                    }
                 }
                 run(steps, answers);
                 measure();

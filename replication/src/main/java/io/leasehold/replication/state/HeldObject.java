@@ -175,7 +175,7 @@ public final class HeldObject extends Held {
                 }
             }
             try {
-                List<Answer> results = running.apply(fresh, now.roomBytes(), now.timeMicros);
+                List<Answer> results = running.apply(fresh, now.roomBytes(), now.timeMicros, now.hasTermId);
                 use(running);
                 return merge(commands, earlier, results, now);
             } catch (ExecutionException e) {

@@ -55,7 +55,7 @@ public final class Machine {
     public List<Answer> apply(Entry entry, long index) {
         history.add(entry, index);
         timeMicros = Math.max(timeMicros + 1, entry.timeMicros());
-        Moment now = new Moment(index, timeMicros, entry.roomBytes());
+        Moment now = new Moment(index, timeMicros, !history.isEmpty(), entry.roomBytes());
         int granted = entry.authorityMillis();
         if (granted > 0) {
             authorityMillis = authorityTerm == 0 || authorityTerm == entry.term() ? Math.max(authorityMillis, granted) : granted;

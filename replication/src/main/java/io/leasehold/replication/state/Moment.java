@@ -4,11 +4,14 @@ package io.leasehold.replication.state;
 final class Moment {
     final long index;
     final long timeMicros;
+    /// Whether the log has the id of a term, so that no replica is of 0.3.0.
+    final boolean hasTermId;
     private long roomBytes;
 
-    Moment(long index, long timeMicros, long roomBytes) {
+    Moment(long index, long timeMicros, boolean hasTermId, long roomBytes) {
         this.index = index;
         this.timeMicros = timeMicros;
+        this.hasTermId = hasTermId;
         this.roomBytes = roomBytes;
     }
 

@@ -12,6 +12,9 @@ public interface TimedState {
     /// Sets the time, which never goes back, and does a bounded part of what is due.
     void advance(long timeMicros);
 
+    /// Has the next ids that it gives out be at least its time, so that none comes back after a restore. A replica of 0.3.0 does not.
+    void dateIds();
+
     /// When [#advance] next has something to do.
     long dueMicros();
 

@@ -127,6 +127,11 @@ public final class WorkState implements TimedState {
         promote(dead, ADVANCE_MAX);
     }
 
+    @Override
+    public void dateIds() {
+        nextId = Math.max(nextId, nowMicros);
+    }
+
     private void promote(Line line, int most) {
         for (int i = 0; i < most && line.dueMicros() <= nowMicros; i++) {
             Job job = line.pending.first();
