@@ -178,9 +178,9 @@ final class DrainTest {
     void aDrainThatWasPausedActsOnNothingThatItSawBefore() {
         fill(0, 1, 2, 3);
         pausing(() -> {
-            catchThrowable(() -> pausing(() -> {
+            assertThatThrownBy(() -> pausing(() -> {
                 throw new CancellationException();
-            }, 0, 1, 2, 3).drain(3, false));
+            }, 0, 1, 2, 3).drain(3, false)).isInstanceOf(CancellationException.class);
             cluster.operator(0, 1, 2, 3).rebalance();
             assertThat(cluster.partitions()).containsExactly(2L, 2L, 2L, 2L);
         }, 0, 1, 2, 3).drain(3, false);

@@ -82,7 +82,7 @@ public final class Allegiance {
         durableBelow = votes.values().stream().filter(vote -> vote.cluster() == id).mapToInt(Standing::durableBelow).max().orElse(0);
         List<EndpointAddress> own = election.responders().stream()
                 .filter(address -> !votes.containsKey(address) || foreignness(address, votes.get(address)).isEmpty()).toList();
-        own.stream().filter(votes::containsKey).forEach(address -> members.met(address, votes.get(address).node()));
+        Maps.filterKeys(votes, own::contains).forEach((address, vote) -> members.met(address, vote.node()));
         return own;
     }
 
