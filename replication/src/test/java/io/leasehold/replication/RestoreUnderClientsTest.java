@@ -127,7 +127,7 @@ final class RestoreUnderClientsTest {
             Subscription subscription = map.listen(event -> {
                 heard.add(event.value());
                 if (event.value().equals("lost")) {
-                    Uninterruptibles.awaitUninterruptibly(overtaken, LONG);
+                    boolean _ = Uninterruptibles.awaitUninterruptibly(overtaken, LONG);
                 }
             }, () -> heard.add("missed"));
             map.set(0, "early");
@@ -181,7 +181,8 @@ final class RestoreUnderClientsTest {
             cluster.restore();
 
             assertThatThrownBy(arena::flush).isInstanceOf(LeaseExpiredException.class).hasMessageContaining("restored");
-            catchThrowable(arena::close);
+            // Closing flushes too.
+            Throwable _ = catchThrowable(arena::close);
         }
     }
 
@@ -189,7 +190,7 @@ final class RestoreUnderClientsTest {
     void aLockHasOneHolder_andItsTokensGrow() throws IOException {
         try (TestCluster cluster = new TestCluster(root, 1)) {
             RemoteLock rival = cluster.connect().lock("report");
-            rival.lock();
+            assertThat(rival.tryLock()).isTrue();
             rival.unlock();
             cluster.backUp();
             SessionOptions tcp = SessionOptions.defaults().withDevice(SessionOptions.defaults().device().withLinks(Link.TCP));
