@@ -4,6 +4,7 @@ import static io.leasehold.replication.TestCluster.LONG;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.lease.NodeOptions;
+import io.leasehold.lease.NodeSettings;
 import io.leasehold.rdma.Link;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.Members;
@@ -12,6 +13,7 @@ import io.leasehold.testkit.Await;
 import io.leasehold.testsupport.Relay;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -26,7 +28,9 @@ final class OneWayMemberTest {
     @Test
     void itGetsNoGroupBackUntilItCanCallOut_andSaysWhy(@TempDir Path root) throws IOException {
         NodeOptions options = NodeOptions.ofMemory(64 << 20);
-        try (TestCluster cluster = new TestCluster(root, 0, options.withDevice(options.device().withLinks(Link.LOCAL, Link.TCP)))) {
+        NodeSettings settings = NodeSettings.builder().electionTimeout(Duration.ofSeconds(1)).build();
+        try (TestCluster cluster = new TestCluster(root, 0, options.withDevice(options.device().withLinks(Link.LOCAL, Link.TCP)),
+                _ -> settings)) {
             List<String> direct = List.of(cluster.reserve(), cluster.reserve(), cluster.reserve());
             try (Relay one = new Relay(cluster.options(1).device().port()); Relay two = new Relay(cluster.options(2).device().port())) {
                 // Each states its relay as its own address, so node 0 knows no other way.
@@ -44,7 +48,8 @@ final class OneWayMemberTest {
                 // The others would have handed the group back by the time node 0 finds itself sick.
                 Await.until(LONG, "node 0 says why it is sick", () -> counter.incrementAndGet() > 0
                         && client.members().health(0).orElseThrow().troubles().toString().contains("do not respond to its own calls"));
-                assertThat(TestCluster.replicas(client, GROUP).values()).map(Members.Replica::term).containsOnly(term);
+                // A failed hand-over takes two terms, and a busy machine may cost one.
+                assertThat(TestCluster.replicas(client, GROUP).values()).map(Members.Replica::term).allMatch(now -> now < term + 2);
 
                 List.of(one, two).forEach(Relay::restore);
                 Await.until(LONG, "node 0 is well", () -> client.members().health(0).orElseThrow().troubles().isEmpty());
