@@ -103,5 +103,6 @@ record Running(int group, RaftServer.Division division, Proposer proposer, Inbox
     void stop() {
         proposer.close();
         replica().stop();
+        LogEviction.end(division.getRaftLog());
     }
 }

@@ -50,6 +50,7 @@ import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
 import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.MessageLite;
 import org.apache.ratis.util.CodeInjectionForTesting;
@@ -122,6 +123,17 @@ final class InboxTest {
         data.close();
         client.close();
         assertThat(failure).isNotDone();
+    }
+
+    @Test
+    void aLogsEvictionEndsWithoutTheLockThatClosingHolds() throws IOException {
+        RaftLog log = groups.proposer(GROUP).replica().getServer().join().getDivision(Names.group(GROUP)).getRaftLog();
+        List<Thread> evicting = Thread.getAllStackTraces().keySet().stream()
+                .filter(thread -> thread.getName().startsWith("n0-0@" + Names.group(GROUP) + "-cacheEviction")).toList();
+
+        LogEviction.end(log);
+
+        assertThat(evicting).anyMatch(thread -> !thread.isAlive());
     }
 
     private static RaftRpcRequestProto from(int node) {
