@@ -57,6 +57,10 @@ final class DumpDecoders {
         return bytes.toByteArray();
     }
 
+    private static List<Item> outline(List<Item> items) {
+        return items.stream().filter(item -> item instanceof Item.Structure || item instanceof Item.Gap).toList();
+    }
+
     /// Whoever writes a bad dump can also compute its digest, so the right one is appended.
     private static void dump(byte[] body) {
         byte[] dump = Bytes.concat(body, Hashing.sha256().hashBytes(body).asBytes());
@@ -68,8 +72,9 @@ final class DumpDecoders {
             promise(verified == null, "a dump that passes the check can be read, and this cannot: " + e);
             return;
         }
-        promise(items.stream().filter(item -> item instanceof Item.Structure || item instanceof Item.Gap).toList().equals(verified),
-                "the check finds the same structures and gaps");
+        promise(verified != null && outline(items).equals(outline(verified)), "the check finds the same structures and gaps");
+        promise(verified != null && items.stream().anyMatch(Item::isDated) == verified.stream().anyMatch(Item::isDated),
+                "the check finds a date if there is one");
         promise(dump[VERSION_AT] == 1 || Arrays.equals(written(items), dump), "a dump of the current format has one form");
         dump[Math.floorMod(Arrays.hashCode(body), dump.length)] ^= 1;
         promise(verified(dump) == null, "a dump with a wrong bit is refused");
