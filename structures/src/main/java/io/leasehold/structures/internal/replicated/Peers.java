@@ -143,7 +143,7 @@ public final class Peers {
 
     /// As [#learn], and takes the layout's cluster for its own if it has none yet.
     public void adopt(Layout other) {
-        if (cluster == 0 && (sessionsCluster() == 0 || sessionsCluster() == other.cluster())) {
+        if (cluster == 0 && other.cluster() != 0 && (sessionsCluster() == 0 || sessionsCluster() == other.cluster())) {
             bindTo(other.cluster());
         }
         learn(other);
