@@ -190,7 +190,8 @@ final class ExportTest {
             File snapshots = GroupFiles.snapshots(GroupFiles.of(cluster.directory(0), 1)).toFile();
             ClusterClient raw = TestCluster.raw(client.session());
             Function<Request.Body, Answer> ask = body -> raw.ask(1, body, raw.begin("asking")).response().answer();
-            assertThat(Stream.of(1, 1, 2).map(id -> ask.apply(new Request.Export(id, List.of(0)))))
+            int slot = Backups.of(client, TestCluster.LONG).find(List.of("map")).getFirst().places().getFirst().slot();
+            assertThat(Stream.of(1, 1, 2).map(id -> ask.apply(new Request.Export(id, List.of(slot)))))
                     .containsExactly(new Answer.Value(1), new Answer.Value(1), new Answer.Value(0));
             ClusterClient other = TestCluster.raw(cluster.connect(SessionOptions.defaults().withPrincipal("other")).session());
             assertThat(other.ask(1, new Request.Page(1, 0), other.begin("asking")).response().answer()).isInstanceOf(Answer.Missing.class);
