@@ -178,8 +178,8 @@ final class BusyApplication {
         List<CompletableFuture<Void>> signals = List.of(amongBlockers(locked(durable, "lock")::whenLost),
                 amongBlockers(locked(single, "lock")::whenLost), amongBlockers(single.session()::whenEnded), leaseLost, missed);
         occupyAll();
-        for (CompletableFuture<Void> signal : signals) {
-            Await.until(PATIENCE.dividedBy(2), "signal " + signals.indexOf(signal) + " comes", signal::isDone);
+        for (int i = 0; i < signals.size(); i++) {
+            Await.until(PATIENCE.dividedBy(2), "signal " + i + " comes", signals.get(i)::isDone);
         }
         assertThat(List.of(states.take(), states.take(), states.take()))
                 .containsExactly(ConnectionState.CONNECTED, ConnectionState.DISCONNECTED, ConnectionState.NODE_RESTARTED);

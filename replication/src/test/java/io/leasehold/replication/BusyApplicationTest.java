@@ -35,6 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// Nothing that keeps a process's holds, or tells it of a loss, needs its virtual threads, its common pool or one of its callbacks.
 // An interrupt does not end a read from a child process, so the timeout needs a thread of its own.
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@SuppressWarnings("LockNotBeforeTry") // Closing the client releases what a failed check leaves held.
 final class BusyApplicationTest {
     /// The node lets a lease live so long, so that an unreplicated lock has to change its cell during a test.
     private static final Duration LIFE = Duration.ofSeconds(12);

@@ -22,6 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// The renewal of a lock lasts exactly as long as its hold.
 @Timeout(120)
+@SuppressWarnings("LockNotBeforeTry") // Closing the client releases what a failed check leaves held.
 final class LockRenewalTest {
     private final String address = "127.0.0.1:" + Ports.unused();
 

@@ -45,7 +45,7 @@ public final class Timer {
             if (periodNanos == 0) {
                 run();
             } else if (runAndReset()) {
-                schedule(this, periodNanos);
+                Future<?> _ = schedule(this, periodNanos);
             }
         }
 

@@ -60,7 +60,7 @@ public final class SessionLife {
     private final CountDownLatch closed = new CountDownLatch(1);
     /// Held while an idle session is closed or replaced, and while a successor is published.
     private final ReentrantLock changing = new ReentrantLock();
-    private final AtomicReference<CompletableFuture<Void>> resuming = new AtomicReference<>(CompletableFuture.completedFuture(null));
+    private final AtomicReference<CompletableFuture<Boolean>> resuming = new AtomicReference<>(CompletableFuture.completedFuture(true));
     private final ResumableSession first;
     private volatile ResumableSession latest;
     private volatile @Nullable RuntimeException lastFailure;
@@ -184,14 +184,14 @@ public final class SessionLife {
     /// the session ends just as it would have while connected.
     void resume(SessionCore idle) {
         while (awaitsResumption(idle)) {
-            CompletableFuture<Void> last = Objects.requireNonNull(resuming.get());
-            CompletableFuture<Void> next = new CompletableFuture<>();
+            CompletableFuture<Boolean> last = Objects.requireNonNull(resuming.get());
+            CompletableFuture<Boolean> next = new CompletableFuture<>();
             // An interrupt of the caller would close the sockets, and a virtual thread might keep the lock for want of a carrier.
             boolean starts = last.isDone() && resuming.compareAndSet(last, next);
             if (starts) {
-                CompletableFuture<Void> _ = next.completeAsync(() -> {
+                CompletableFuture<Boolean> _ = next.completeAsync(() -> {
                     change(() -> replace(idle));
-                    return null;
+                    return true;
                 }, Threads.upkeep("leasehold-resume")::start);
             }
             if (starts || !last.isDone()) {
