@@ -12,6 +12,7 @@ import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -83,7 +84,23 @@ public final class Allegiance {
         List<EndpointAddress> own = election.responders().stream()
                 .filter(address -> !votes.containsKey(address) || foreignness(address, votes.get(address)).isEmpty()).toList();
         Maps.filterKeys(votes, own::contains).forEach((address, vote) -> members.met(address, vote.node()));
+        compareRosters(Maps.filterKeys(votes, own::contains));
         return own;
+    }
+
+    /// A volatile node that another has replaced may not know it, so a new session reads each differing roster before it connects.
+    private void compareRosters(Map<EndpointAddress, Standing> votes) {
+        Map<Long, EndpointAddress> byDigest = new HashMap<>();
+        votes.forEach((address, vote) -> {
+            if (!vote.isDurable() && vote.cluster() == id && vote.digest() != 0) {
+                byDigest.put(vote.digest(), address);
+            }
+        });
+        if (byDigest.size() > 1) {
+            for (EndpointAddress address : byDigest.values()) {
+                Optional<Verdict> _ = enquirer.ask(address, found -> Optional.of(learnFrom(found)));
+            }
+        }
     }
 
     private static NodeUnavailableException divided(Election election) {

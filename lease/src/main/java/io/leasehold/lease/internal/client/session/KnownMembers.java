@@ -67,7 +67,10 @@ public final class KnownMembers {
         if (before != null && !after.address().equals(before.address())) {
             noteMove(listing.node());
         }
-        if (after.isDiscarded() && !after.equals(before)) {
+        // A client may hear of a discard only when the number has its next node.
+        boolean isSuperseded = before != null && !isDurable && !before.hasLeft() && after.generation() > before.generation()
+                && after.replaces(before);
+        if (isSuperseded || (after.isDiscarded() && !after.equals(before))) {
             discardListeners.forEach(listener -> listener.accept(listing.node()));
         }
     }
