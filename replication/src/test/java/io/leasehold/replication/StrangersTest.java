@@ -10,6 +10,7 @@ import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.Session;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.testkit.Await;
+import io.leasehold.testsupport.Ports;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -40,6 +41,11 @@ final class StrangersTest {
                 other.counter("counter").timeout(TestCluster.LONG).replicas(1).open().set(2);
                 assertDown(cluster, sessions);
             }
+            // Its other founders never come, so it has no id.
+            try (DurableNode _ = DurableNode.start(cluster.options(0), root.resolve("founder"),
+                    List.of(cluster.addresses().getFirst(), "127.0.0.1:" + Ports.unused(), "127.0.0.1:" + Ports.unused()))) {
+                assertNoneReconnects(sessions);
+            }
             try (MemoryNode _ = MemoryNode.start(cluster.options(0))) {
                 assertDown(cluster, sessions);
             }
@@ -51,6 +57,10 @@ final class StrangersTest {
     private static void assertDown(TestCluster cluster, List<Session> running) {
         assertThatThrownBy(() -> cluster.connect().session().on(0)).isInstanceOf(NodeUnavailableException.class)
                 .hasMessageContaining("belongs to");
+        assertNoneReconnects(running);
+    }
+
+    private static void assertNoneReconnects(List<Session> running) {
         assertThat(Await.holdsWithin(SOME_ATTEMPTS,
                 () -> running.stream().anyMatch(session -> catchThrowable(() -> session.successor(Duration.ZERO)) == null))).isFalse();
     }

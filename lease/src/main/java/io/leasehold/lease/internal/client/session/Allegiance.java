@@ -296,6 +296,18 @@ public final class Allegiance {
             });
         }
 
+        /// A durable node without an id may be about to found another cluster, and it would not end the session then.
+        @Override
+        public void admitRestarted(Informant node) {
+            if (allegiance.id != 0 && node.offers(Feature.STANDING)) {
+                Standing standing = node.standing();
+                if (standing.isDurable() && standing.cluster() == 0) {
+                    throw NodeUnavailableException.of("the node at " + node.address() + " has not joined a cluster yet", null);
+                }
+                admit(node);
+            }
+        }
+
         @Override
         public void readmit(Informant node, int number) {
             allegiance.askRegistrars(number);
