@@ -158,7 +158,10 @@ final class KvsProtocolTest {
         world.pass(Duration.ofSeconds(201));
         assertThat(client.ask("add brief 0 0 1\nz\nget brief\n")).isEqualTo("STORED\nVALUE brief 0 1\nz\nEND\n");
         world.pass(Duration.ofSeconds(6_000));
-        assertThat(client.ask("get then long touched\n")).doesNotContain("then", "touched").contains("long");
+        // The server may not have noted yet that it has answered, and then takes the first connection for stalled.
+        try (TextClient later = new TextClient(server.address())) {
+            assertThat(later.ask("get then long touched\n")).doesNotContain("then", "touched").contains("long");
+        }
     }
 
     @Test

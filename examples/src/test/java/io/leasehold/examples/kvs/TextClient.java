@@ -32,6 +32,9 @@ final class TextClient implements AutoCloseable {
         ByteArrayOutputStream answers = new ByteArrayOutputStream();
         while (true) {
             String line = line();
+            if (line.equals("<closed>")) {
+                throw new AssertionError("the server closed the connection after: " + answers);
+            }
             if (line.startsWith("VERSION ")) {
                 return answers.toString(StandardCharsets.ISO_8859_1);
             }
