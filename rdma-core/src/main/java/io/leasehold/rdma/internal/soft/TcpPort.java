@@ -4,6 +4,7 @@ import io.leasehold.rdma.RdmaError;
 import io.leasehold.rdma.RdmaException;
 import io.leasehold.rdma.internal.Lobby;
 import io.leasehold.rdma.internal.NicClock;
+import io.leasehold.rdma.internal.shared.ProcessLimits;
 import io.leasehold.rdma.internal.tls.Handshake;
 import io.leasehold.rdma.internal.tls.TlsChannel;
 import java.io.IOException;
@@ -20,6 +21,8 @@ final class TcpPort {
     /// Connections that have not said hello, or wait for an answer.
     private static final int PENDING_MAX = 256;
     private static final int BACKLOG = 256;
+    /// The process needs these for its files.
+    private static final int KEPT_DESCRIPTORS = 48;
     private static final Duration HELLO_PATIENCE = Duration.ofSeconds(5);
     private static final int PATIENCE_MAX_MILLIS = 60_000;
     private static final int RETRY_MILLIS = 50;
@@ -80,6 +83,12 @@ final class TcpPort {
     }
 
     private void admit(SocketChannel channel) {
+        ProcessLimits.Room descriptors = ProcessLimits.OWN.descriptors();
+        if (descriptors.spare() < Math.min(KEPT_DESCRIPTORS, descriptors.limit() / 8)) {
+            // A listener refuses earlier and says why, but a flood of connections that say nothing never reaches it.
+            closeQuietly(channel);
+            return;
+        }
         if (!lobby.enter(channel)) {
             LOG.log(System.Logger.Level.WARNING, "dropping a connection: {0} others wait for a response", PENDING_MAX);
             closeQuietly(channel);
