@@ -59,8 +59,8 @@ final class ArchitectureTest {
 
     /// The internal packages of each module, bottom first.
     private static final Map<String, List<String>> LAYERS = Map.of(
-            "lease", List.of("time", "names", "resident", "protocol", "call", "membership", "settings", "node.memory", "node.fabric",
-                    "node.grant", "node.call", "node.stream", "node", "client.control", "client.data", "client.call",
+            "lease", List.of("time", "names", "ledger", "resident", "protocol", "call", "membership", "settings", "node.memory",
+                    "node.fabric", "node.grant", "node.call", "node.stream", "node", "client.control", "client.data", "client.call",
                     "client.session"),
             "structures", List.of("retry", "memory", "value", "async", "events", "memory.leased", "handle", "replicated.protocol",
                     "replicated", "type", "map.layout", "map.state", "map.resize", "map.resident", "map.feed", "map.managed",
@@ -169,7 +169,7 @@ final class ArchitectureTest {
                 .containsExactlyInAnyOrder("structures.internal.retry.SystemSources", "structures.Leasehold",
                         "replication.ReplicationNode");
         assertThat(usersOf(target -> target.getFullName().endsWith(".SystemClock.NANOS"))).map(user -> user.replaceAll(".*\\.", ""))
-                .containsExactlyInAnyOrder("Batch", "Catalogue", "ChainPath", "ChainRunner", "ChainWaiter", "ClientCall",
+                .containsExactlyInAnyOrder("Batch", "Budget", "Catalogue", "ChainPath", "ChainRunner", "ChainWaiter", "ClientCall",
                         "Cluster", "ClusterNames", "ClusterNodes", "Connector", "ControlCall", "ControlChannel", "Fence", "LeaseWord",
                         "LoopBack", "Membership", "NodeMetrics", "NodeOptions", "NodeStreams", "Recovery", "Resizing", "SessionCalls",
                         "SessionCore", "SessionLife", "SessionOptions", "SessionTable", "SingleOperations", "SparePairs", "SystemClock",

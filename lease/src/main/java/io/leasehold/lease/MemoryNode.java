@@ -5,6 +5,8 @@ import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.lease.call.CallProvider;
 import io.leasehold.lease.internal.client.control.Enquirer;
 import io.leasehold.lease.internal.client.session.RosterWatch;
+import io.leasehold.lease.internal.ledger.Budget;
+import io.leasehold.lease.internal.ledger.Ledger;
 import io.leasehold.lease.internal.membership.Registration;
 import io.leasehold.lease.internal.names.DurableIdentity;
 import io.leasehold.lease.internal.names.Listing;
@@ -126,7 +128,7 @@ public final class MemoryNode implements AutoCloseable {
             NodeRoster.Self self = new NodeRoster.Self(options.node(), newEpoch(secret), settings.clusterName(),
                     settings.stated(fabric.listener().address()), replication instanceof DurableIdentity durable ? durable : null);
             NodeControl control = new NodeControl(options, settings.pools(), self, new SplittableRandom(secret.nextLong()), fabric,
-                    InstantSource.system(), replication);
+                    new Ledger(Budget.OF_PROCESS), InstantSource.system(), replication);
             control.start();
             ready.complete(control);
             MemoryNode node = new MemoryNode(options, settings, fabric, control, files);
@@ -187,6 +189,14 @@ public final class MemoryNode implements AutoCloseable {
     @InternalApi
     public void announce(int member, long generation, boolean isActive, String at) {
         control.announce(Listing.first(member, generation, isActive, at));
+    }
+
+    /// What the node keeps on the Java heap.
+    /// @hidden
+    @InternalApi
+    @SuppressWarnings("exports") // Only Leasehold's own modules call it, to which the internal package is exported.
+    public Ledger ledger() {
+        return control.ledger();
     }
 
     /// Where sessions connect to.
@@ -299,6 +309,7 @@ public final class MemoryNode implements AutoCloseable {
             LOG.log(Level.WARNING, "connections of clients of the node at {0} were not closed in {1} ms", address,
                     CLOSE_TIMEOUT_MILLIS);
         }
+        control.ledger().close();
         fabric.close();
     }
 }

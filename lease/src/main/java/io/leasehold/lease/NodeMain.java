@@ -2,21 +2,28 @@ package io.leasehold.lease;
 
 import com.google.common.net.InetAddresses;
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.leasehold.lease.internal.ledger.Budget;
 import io.leasehold.lease.internal.settings.Hangup;
+import io.leasehold.lease.internal.settings.Headroom;
 import io.leasehold.lease.internal.settings.NodeFlag;
+import io.leasehold.lease.internal.settings.NodeSize;
+import io.leasehold.lease.internal.settings.OutOfMemoryExit;
 import io.leasehold.lease.internal.settings.Readiness;
 import io.leasehold.rdma.MemcachedConf;
 import io.leasehold.rdma.RdmaException;
 import io.leasehold.rdma.Rendezvous;
 import io.leasehold.rdma.RendezvousException;
+import io.leasehold.rdma.internal.shared.ProcessLimits;
 import io.leasehold.rdma.internal.shared.Threads;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.ServiceLoader;
@@ -24,6 +31,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.BiFunction;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -45,6 +53,7 @@ public final class NodeMain {
         CountDownLatch asked = new CountDownLatch(1);
         CountDownLatch done = new CountDownLatch(1);
         Hangup.handle(() -> onHangup.run());
+        OutOfMemoryExit.install();
         // A signal ends the JVM only when this has returned, and a hung disk or policy must not prevent that.
         Runtime.getRuntime().addShutdownHook(Threads.daemon("leasehold-node-shutdown").unstarted(() -> {
             asked.countDown();
@@ -126,6 +135,8 @@ public final class NodeMain {
             CountDownLatch asked) {
         NodeOptions options = arguments.options();
         Path data = arguments.data();
+        NodeSize size = NodeSize.here(options.memoryBytes());
+        checkLimits(size, options.maxSessions(), err);
         // First, so that a node does not come up where nobody would find it.
         try (WatchedPolicy policy = options.policy() instanceof WatchedPolicy watched ? watched : null;
                 Rendezvous rendezvous = memcached == null ? null : Rendezvous.memcached(memcached, arguments.cluster(), RENDEZVOUS_TIMEOUT);
@@ -134,11 +145,25 @@ public final class NodeMain {
             MemoryNode node = durable != null ? durable.node() : Objects.requireNonNull(unlessDurable);
             onHangup = () -> reload(node, policy, err);
             try (NodeMonitor monitor = arguments.setup().http().map(at -> monitors().start(node, options, settings, at)).orElse(null)) {
-                serve(arguments, node, durable != null ? durable.whenEnded() : node.whenEnded(), rendezvous, monitor, in, out, asked);
+                serve(arguments, node, durable != null ? durable.whenEnded() : node.whenEnded(), rendezvous, monitor, size, in, out,
+                        asked);
             }
         } finally {
             onHangup = () -> { };
         }
+    }
+
+    private static void checkLimits(NodeSize size, int sessions, PrintStream err) {
+        Budget budget = Budget.OF_PROCESS;
+        List<String> warnings = new ArrayList<>(size.excess(budget.heapBytes()).stream().toList());
+        if (size.cannotStart()) {
+            throw new IllegalStateException(warnings.getFirst());
+        }
+        if (NodeSize.sessionsFitting(budget) < sessions) {
+            warnings.add("its Java heap allows " + NodeSize.sessionsFitting(budget) + " sessions, and not --max-sessions " + sessions);
+        }
+        warnings.addAll(new Headroom(ProcessLimits.OWN).warnings(sessions));
+        warnings.forEach(warning -> err.println("leasehold node: warning: " + warning));
     }
 
     private static void reload(MemoryNode node, @Nullable WatchedPolicy policy, PrintStream err) {
@@ -158,7 +183,7 @@ public final class NodeMain {
     }
 
     private static void serve(NodeArguments arguments, MemoryNode node, CompletableFuture<Void> ended, @Nullable Rendezvous rendezvous,
-            @Nullable NodeMonitor monitor, InputStream in, PrintStream out, CountDownLatch asked) {
+            @Nullable NodeMonitor monitor, NodeSize size, InputStream in, PrintStream out, CountDownLatch asked) {
         try (Membership _ = rendezvous == null ? null : node.join(rendezvous, Membership.PERIOD)) {
             String name = "node/" + arguments.node();
             if (rendezvous != null) {
@@ -168,6 +193,7 @@ public final class NodeMain {
                     + (arguments.data() == null ? "" : ", data in " + arguments.data()) + (monitor == null ? ""
                     : ", status at http://" + InetAddresses.toUriString(monitor.address().getAddress()) + ":"
                             + monitor.address().getPort()));
+            out.println("leasehold node " + arguments.node() + " " + size.describe(Budget.OF_PROCESS.heapBytes()));
             out.flush();
             Readiness.announce();
             if (arguments.untilStdinCloses()) {
@@ -193,5 +219,32 @@ public final class NodeMain {
             // It ends so, too.
         }
         ended.countDown();
+    }
+
+    /// Prints the option for the Java heap of a node with the given arguments. The launcher runs it first, since a JVM cannot change
+    /// its own.
+    static final class Heap {
+        private Heap() {
+        }
+
+        static void main(String[] arguments) {
+            List<String> given = List.of(arguments);
+            try {
+                if (!readsPipe(given)) {
+                    System.out.println("-Xmx" + NodeSize.here(NodeArguments.parse(given).memoryBytes()).heapBytes());
+                }
+            } catch (IllegalArgumentException | UncheckedIOException _) {
+                // The node says what is wrong.
+            }
+        }
+
+        /// The node would find it empty.
+        private static boolean readsPipe(List<String> arguments) {
+            String option = NodeFlag.SETTINGS.option();
+            List<String> words = arguments.stream().flatMap(word -> word.startsWith(option + "=")
+                    ? Stream.of(option, word.substring(option.length() + 1)) : Stream.of(word)).toList();
+            return IntStream.range(1, words.size())
+                    .anyMatch(i -> words.get(i - 1).equals(option) && !Files.isRegularFile(Path.of(words.get(i))));
+        }
     }
 }

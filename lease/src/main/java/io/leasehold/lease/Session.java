@@ -12,6 +12,7 @@ import io.leasehold.lease.internal.client.session.ResumableSession.Hold;
 import io.leasehold.lease.internal.client.session.SessionCore;
 import io.leasehold.lease.internal.client.session.SessionLife;
 import io.leasehold.lease.internal.client.session.SessionNodes;
+import io.leasehold.lease.internal.ledger.HeapReport;
 import io.leasehold.lease.internal.names.Clients;
 import io.leasehold.lease.internal.names.Roster;
 import io.leasehold.lease.internal.node.memory.PoolSize;
@@ -230,6 +231,13 @@ public final class Session implements AutoCloseable {
     @SuppressWarnings("exports")
     public Clients clients() {
         return ClientListing.atNode(nodes.only("clients"));
+    }
+
+    /// What the session's one node keeps on its Java heap; empty for a node of 0.3.0 or older. It needs the same right as [#clients].
+    @InternalApi
+    @SuppressWarnings("exports") // Only the command line calls it, to which the internal package is exported.
+    public Optional<HeapReport> heapUse() {
+        return ClientListing.heapUse(nodes.only("heap use"));
     }
 
     /// What the wall clock of the session's one node says; empty for a node of 0.3.0 or older. One control round trip.

@@ -44,7 +44,8 @@ final class NodeMainTest {
                 "--memory", "16m", "--node", "7", "--until-stdin-closes");
         assertThat(status).isZero();
         assertThat(out.toString(StandardCharsets.UTF_8))
-                .matches("leasehold node 7 at soft:127\\.0\\.0\\.1:\\d+/[0-9a-f]{16}, 16 MiB\\R");
+                .matches("leasehold node 7 at soft:127\\.0\\.0\\.1:\\d+/[0-9a-f]{16}, 16 MiB\\R"
+                        + "leasehold node 7 needs up to \\d+ MiB with a Java heap of \\d+ MiB, and 3 MiB for each session\\R");
         assertThat(err.size()).isZero();
     }
 

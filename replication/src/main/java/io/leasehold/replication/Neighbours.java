@@ -1,5 +1,6 @@
 package io.leasehold.replication;
 
+import io.leasehold.lease.LeaseException;
 import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.replication.raft.Groups;
 import io.leasehold.structures.internal.replicated.Checkups;
@@ -7,6 +8,7 @@ import io.leasehold.structures.internal.replicated.Peers;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
 import io.leasehold.structures.internal.replicated.protocol.Layout;
 import io.leasehold.structures.internal.replicated.protocol.Place;
+import io.leasehold.structures.internal.replicated.protocol.Request;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.List;
@@ -17,6 +19,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /// What the other members last said of themselves. Thread-safe.
 final class Neighbours {
@@ -33,6 +36,7 @@ final class Neighbours {
     private final Peers peers;
     private final WallClocks clocks;
     private final Supplier<Optional<Groups>> groups;
+    private final LongSupplier heapRoom;
     private final LongSupplier clock;
     private final long startNanos;
     private final Map<Integer, Heard> heard = new ConcurrentHashMap<>();
@@ -45,10 +49,13 @@ final class Neighbours {
 
     /// @param sinceNanos since when the node has responded each time
     /// @param support empty unless it was asked for
-    private record Heard(long roomBytes, long sinceNanos, Optional<Answer.Support> support) {
+    /// @param heapLeadBytes how much more room its Java heap has than this node's. What this node applies meanwhile, that one mostly does
+    ///                      too, so the difference stays true for longer than the room.
+    private record Heard(long roomBytes, long heapLeadBytes, long sinceNanos, Optional<Answer.Support> support) {
     }
 
-    Neighbours(int self, Peers peers, WallClocks clocks, Supplier<Optional<Groups>> groups, LongSupplier clock) {
+    Neighbours(int self, Peers peers, WallClocks clocks, Supplier<Optional<Groups>> groups, LongSupplier heapRoom, LongSupplier clock) {
+        this.heapRoom = heapRoom;
         this.self = self;
         this.peers = peers;
         this.clocks = clocks;
@@ -91,7 +98,8 @@ final class Neighbours {
                 if (!upgraded.contains(node) && Checkups.areKnownTo(peers, node, TIMEOUT)) {
                     upgraded.add(node);
                 }
-                heard.put(node, new Heard(status.get().roomBytes(), before != null ? before.sinceNanos : clock.getAsLong(),
+                heard.put(node, new Heard(status.get().roomBytes(), askHeapLead(node, before),
+                        before != null ? before.sinceNanos : clock.getAsLong(),
                         aboutObjects ? peers.support(node, TIMEOUT) : Optional.empty()));
             } else {
                 heard.remove(node);
@@ -104,6 +112,17 @@ final class Neighbours {
             // This node is closing.
         } finally {
             asking.remove(node);
+        }
+    }
+
+    /// A node of 0.3.0 tells neither its time nor this.
+    private long askHeapLead(int node, @Nullable Heard before) {
+        try {
+            byte[] request = new Request(peers.cluster(), 0, new Request.HeapRoom()).encode();
+            return clocks.hasRead(node) && peers.call(node, request, TIMEOUT).answer() instanceof Answer.Value(long roomBytes)
+                    ? roomBytes - heapRoom.getAsLong() : 0;
+        } catch (LeaseException _) {
+            return before == null ? 0 : before.heapLeadBytes;
         }
     }
 
@@ -180,12 +199,13 @@ final class Neighbours {
         return last != null && last.support.filter(support -> !support.suspendedGroups().contains(group)).isPresent();
     }
 
-    /// The least room among the other nodes of a group that respond.
+    /// The least room on this node's Java heap, and in the memory and on the heaps of the group's other nodes that respond.
     long roomBytes(int group) {
-        long least = Long.MAX_VALUE;
+        long ownBytes = heapRoom.getAsLong();
+        long least = ownBytes;
         for (int node : peers.layout().holders(group)) {
             Heard last = heard.get(node);
-            least = last == null ? least : Math.min(least, last.roomBytes);
+            least = last == null ? least : Math.min(least, Math.min(last.roomBytes, ownBytes + last.heapLeadBytes));
         }
         return least;
     }

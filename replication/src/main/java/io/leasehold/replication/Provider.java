@@ -5,6 +5,7 @@ import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.call.Call;
 import io.leasehold.lease.call.CallProvider;
+import io.leasehold.lease.internal.ledger.Budget;
 import io.leasehold.lease.internal.names.DurableIdentity;
 import io.leasehold.lease.internal.names.ReservedNames;
 import io.leasehold.rdma.internal.shared.Threads;
@@ -81,6 +82,8 @@ final class Provider implements CallProvider, StreamHandler, IncomingStreams.Ser
 
         /// See [LockService].
         Duration lockGrace();
+
+        Budget budget();
     }
 
     Provider(Guard guard, ReplicaQuotas quotas, ObjectHost objects, DataDirectory data, Host host, Health health, LongSupplier clock) {
@@ -174,6 +177,9 @@ final class Provider implements CallProvider, StreamHandler, IncomingStreams.Ser
         if (request.body() instanceof Request.Checkup) {
             return now(health.report());
         }
+        if (request.body() instanceof Request.HeapRoom) {
+            return now(new Answer.Value(host.budget().storedRoom()));
+        }
         if (request.body() instanceof Request.Types) {
             return now(new Answer.Support(objects.signatures(), all == null ? List.of() : all.where(Structures::hasSuspendedObject)));
         }
@@ -230,7 +236,8 @@ final class Provider implements CallProvider, StreamHandler, IncomingStreams.Ser
             return now(new Answer.Invalid("the catalogue is no structure"));
         }
         guard.check(call.principal(), known);
-        if (quotas.refuses(call.principal(), known instanceof Operation.CreateSpread spread ? spread.create() : known, 0)) {
+        Operation asked = known instanceof Operation.CreateSpread spread ? spread.create() : known;
+        if ((asked instanceof Operation.Create && host.budget().bookkeepingRoom() < 0) || quotas.refuses(call.principal(), asked, 0)) {
             return now(new Answer.Full());
         }
         if (catalogue.layout().cluster() == 0) {
@@ -271,7 +278,8 @@ final class Provider implements CallProvider, StreamHandler, IncomingStreams.Ser
             case Request.Query query -> query.slot();
             case Request.Events events -> events.slot();
             case Request.Describe _, Request.Types _, Request.Checkup _, Request.Raft _, Request.Names _, Request.Demands _,
-                    Request.Export _, Request.Page _, Request.OnLocks _ -> throw new IllegalStateException("served before");
+                    Request.Export _, Request.Page _, Request.OnLocks _, Request.HeapRoom _ ->
+                throw new IllegalStateException("served before");
         };
         Place place = new Place(request.group(), slot);
         Held held = proposer.replica().find(slot);
@@ -321,16 +329,20 @@ final class Provider implements CallProvider, StreamHandler, IncomingStreams.Ser
         }
         if (body instanceof Request.Propose(Command command) && command.operation() instanceof Operation.Invoke invoke) {
             int bytes = call.bytes();
-            Answer refusal = objects.refusal(spec, invoke.operation(), () -> quotas.refuses(call.principal(), invoke, bytes));
+            Answer refusal = objects.refusal(spec, invoke.operation(), () -> isFull(call, invoke, bytes));
             return refusal != null ? now(refusal) : proposer.propose(command, spec, bytes);
         }
         if (body instanceof Request.Propose(Command command) && command.operation() instanceof Operation.Load load) {
             guard.checkChange(call.principal(), spec.target(), load);
             int bytes = load.bytes().length;
-            return !objects.hasRoomFor(bytes) || quotas.refuses(call.principal(), load, bytes) ? now(new Answer.Full())
+            return isFull(call, load, bytes) ? now(new Answer.Full())
                     : ifUpgraded(Objects.requireNonNull(host.groups()), () -> proposer.propose(command, spec, call.bytes()));
         }
         return proposer.query((Request.Query) body, spec);
+    }
+
+    private boolean isFull(Origin call, Operation.OnObject operation, int bytes) {
+        return bytes > Math.max(0, host.budget().storedRoom()) || quotas.refuses(call.principal(), operation, bytes);
     }
 
     private static CompletableFuture<Response> destroyed() {

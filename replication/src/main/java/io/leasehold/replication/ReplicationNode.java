@@ -12,6 +12,7 @@ import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.NodeSettings;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
+import io.leasehold.lease.internal.ledger.Budget;
 import io.leasehold.lease.internal.names.ReservedNames;
 import io.leasehold.rdma.Link;
 import io.leasehold.rdma.Tls;
@@ -139,6 +140,12 @@ public final class ReplicationNode implements DurableNode {
         }
 
         @Override
+        public Budget budget() {
+            // Other members ask while the node is still being made.
+            return Budget.OF_PROCESS;
+        }
+
+        @Override
         public Duration lockGrace() {
             return Duration.ofNanos(graceEndNanos - options.clock().getAsLong());
         }
@@ -209,7 +216,7 @@ public final class ReplicationNode implements DurableNode {
         Session applier = connect(guard.applier());
         applier.openOrCreate(Request.TARGET, Long.BYTES);
         Pacing pacing = new SystemSources(options.clock(), SystemSources.PACING.random());
-        Tables memory = new Tables(applier, pacing, random, this::requireFit);
+        Tables memory = new Tables(applier, node.ledger().payer(""), pacing, random, this::requireFit);
         tables = memory;
         // Only the members that take no stream need it.
         Supplier<Session> own = Suppliers.memoize(() -> connect(AccessPolicy.NODE_PRINCIPAL));
@@ -223,7 +230,9 @@ public final class ReplicationNode implements DurableNode {
         peers = others;
         others.bindTo(data.identity().cluster());
         ClusterClient client = new ClusterClient(others, TimeLimit.fixed(timeouts.stall()), pacing, random);
-        Neighbours neighbours = new Neighbours(self, others, clocks, () -> Optional.ofNullable(groups), options.clock());
+        Budget budget = node.ledger().budget();
+        Neighbours neighbours = new Neighbours(self, others, clocks, () -> Optional.ofNullable(groups), budget::storedRoom,
+                options.clock());
         Admission admission = new Admission(data, client, members, members.isEmpty()
                 ? new HostPort(node.advertisedAddress().host(), OptionalInt.of(node.advertisedAddress().port())).text()
                         : members.get(self));

@@ -5,6 +5,10 @@ import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
+import io.leasehold.lease.internal.ledger.Budget;
+import io.leasehold.lease.internal.ledger.Ledger;
+import io.leasehold.lease.internal.ledger.Payer;
+import io.leasehold.lease.internal.names.ReservedNames;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.Link;
 import io.leasehold.replication.disk.DataDirectory;
@@ -112,7 +116,9 @@ final class StoppedMembers {
         if (names == null) {
             throw new IOException("the node has not joined a cluster, and holds no data");
         }
-        replay(Place.CATALOGUE.group(), names, new Machine(catalogue));
+        try (Ledger ledger = new Ledger(Budget.OF_PROCESS)) {
+            replay(Place.CATALOGUE.group(), names, new Machine(catalogue, ledger.payer("")));
+        }
         catalogue.after("").filter(one -> isWanted.test(one.spec())).forEach(one -> structures.put(one.spec().name(), one));
         for (Map.Entry<Integer, StoredGroup> group : groups.entrySet()) {
             if (!group.getValue().isEmpty() && !catalogue.isDisbanded(group.getKey())) {
@@ -143,13 +149,15 @@ final class StoppedMembers {
             DeviceOptions local = options.device().withLinks(Link.LOCAL);
             long limitBytes = new Footprint(bytes, 0).limitBytes();
             try (MemoryNode node = MemoryNode.start(options.withDevice(local));
-                    Session session = Session.connect(node.address(), SessionOptions.defaults().withDevice(local))) {
-                Tables tables = new Tables(session, pacing, pacing.random(), storedBytes -> {
+                    Session session = Session.connect(node.address(),
+                            SessionOptions.defaults().withDevice(local).withPrincipal(ReservedNames.APPLIER_PREFIX))) {
+                Payer payer = node.ledger().payer("");
+                Tables tables = new Tables(session, payer, pacing, pacing.random(), storedBytes -> {
                     if (storedBytes > limitBytes) {
                         throw new Outgrown();
                     }
                 });
-                export(group, stored, new Structures(tables, objects));
+                export(group, stored, new Structures(tables, objects), payer);
                 return;
             } catch (Outgrown _) {
                 // Nothing has reached the spool.
@@ -157,8 +165,8 @@ final class StoppedMembers {
         }
     }
 
-    private void export(int group, StoredGroup stored, Structures contents) throws IOException {
-        Machine machine = new Machine(contents);
+    private void export(int group, StoredGroup stored, Structures contents, Payer payer) throws IOException {
+        Machine machine = new Machine(contents, payer);
         try {
             Instant time = replay(group, stored, machine);
             contents.slots().stream().sorted()

@@ -104,7 +104,7 @@ final class WorkQueueCrashTest {
                 var full = client.workQueue("full", Codec.INT).open();
                 assertThatThrownBy(() -> IntStream.range(0, 1000).forEach(_ -> full.addAll(Collections.nCopies(1000, 1))))
                         .isInstanceOf(CapacityException.class).hasMessageContaining("-Xmx");
-                assertThat(full.counts().total()).isBetween(150_000L, 220_000L);
+                assertThat(full.counts().total()).isBetween(200_000L, 280_000L);
                 assertThat(full.receive(LONG).reject()).isTrue();
                 assertThat(full.acknowledgeAll(full.receive(1000, LONG))).isEqualTo(1000);
                 full.add(2);

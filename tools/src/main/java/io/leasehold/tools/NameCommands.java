@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -74,10 +75,15 @@ final class NameCommands {
     }
 
     @Command(name = "info", mixinStandardHelpOptions = true,
-            description = "Shows what a structure is, and how much it holds.")
-    static int info(@Mixin Client io, @Parameters(paramLabel = "NAME", description = "the name of the structure") String name)
+            description = {"Shows what a structure is, and how much it holds.",
+                "Without a name it shows what the nodes use their memory for, which needs the level admin on leasehold/clients."})
+    static int info(@Mixin Client io,
+            @Parameters(paramLabel = "NAME", arity = "0..1", description = "the name of the structure") @Nullable String name)
             throws IOException, InterruptedException {
         return io.run(client -> {
+            if (name == null) {
+                return NodeMemoryInfo.print(io, client);
+            }
             StructureInfo info = Client.require(client, name);
             Map<String, Object> fields = fields(info);
             fields.putAll(Types.sizeOf(client, info));

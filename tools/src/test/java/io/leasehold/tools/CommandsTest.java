@@ -57,6 +57,8 @@ final class CommandsTest {
         assertThat(shell.ok("scan", "--json", "m")).containsPattern("\"--json\",\"ttlMillis\":3\\d{6}}").contains("ß\",\"ttlMillis\":0}");
         assertThat(shell.ok("ls")).hasLineCount(2).containsPattern("m +map +utf-8, utf-8");
         assertThat(shell.ok("info", "m").lines()).contains("kind: map", "size: 2");
+        assertThat(shell.ok("info")).containsPattern("node 0 uses .* of its Java heap").containsPattern("\\nbookkeeping +- +- +[1-9]");
+        assertThat(shell.ok("info", "--json")).containsPattern("\"purposes\":\\{\"bookkeeping\":[1-9]");
         assertThat(shell.ok("remove", "--json", "m", "k")).isEqualTo("{\"removed\":true}");
         shell.fails(3, "no key 'k'", "get", "m", "k");
         shell.fails(3, "no key 'k'", "remove", "m", "k");

@@ -61,6 +61,9 @@ final class NodeCommandTest {
             assertThat(get(node, "/")).contains(">&lt;b&gt;x&lt;/b&gt;</td>", "default-src 'none'").doesNotContain("<b>", "secret");
             assertThat(get(node, "/")).contains("This node is healthy.", " of 64 MiB", "0.0 % hits in 1 reads", "1 ready, 0 delayed")
                     .containsPattern("Clients of this node</h2>\\s*<p class=\"note\">There are none");
+            assertThat(get(node, "/")).containsPattern("(?s)Java heap</h2>.*bookkeeping.*and may store [1-9]");
+            assertThat(get(node, "/metrics")).containsPattern("leasehold_node_java_heap_used_bytes\\S+purpose=\"bookkeeping\"\\S+ [1-9]")
+                    .containsPattern("leasehold_node_java_heap_room_bytes\\S+ [1-9]");
             assertThat(get(node, "/metrics")).containsPattern("leasehold_node_calls_total\\S+ [1-9]");
             assertThat(get(node, "/other")).startsWith("HTTP/1.1 404");
             assertThat(request(node, "HEAD /", "localhost")).startsWith("HTTP/1.1 200").endsWith("\r\n\r\n");

@@ -33,7 +33,10 @@ public final class SnapshotFile {
                 try {
                     crc.update(record);
                     out.writeInt(record.length);
-                    out.write(record);
+                    // The JDK would copy a long record into native memory as a whole.
+                    for (int from = 0; from < record.length; from += BUFFER_BYTES) {
+                        out.write(record, from, Math.min(BUFFER_BYTES, record.length - from));
+                    }
                     out.writeInt((int) crc.getValue());
                 } catch (IOException e) {
                     throw new UncheckedIOException(e);

@@ -96,12 +96,24 @@ public final class Instance<S, O, R> {
     public Instance<?, ?, ?> restore(List<byte[]> pieces) throws ExecutionException {
         AtomicInteger next = new AtomicInteger();
         return workers.supervise(() -> {
-            Chunks chunks = new Chunks(() -> next.get() < pieces.size() ? pieces.get(next.getAndIncrement()) : new byte[0]);
+            Chunks chunks = chunksOf(pieces, next);
             Instance<S, O, R> restored = restore(new DataInputStream(chunks));
             long unread = chunks.skipRest();
             Preconditions.checkState(unread == 0, "its type has left %s bytes of the snapshot unread", unread);
             return restored;
         }, next::get);
+    }
+
+    /// About what a state from these pieces would take, alike on all replicas.
+    public long sizeAfterRestore(List<byte[]> pieces) throws ExecutionException {
+        AtomicInteger next = new AtomicInteger();
+        return type instanceof LibraryType<?, ?, ?> known
+                ? workers.supervise(() -> known.sizeOf(new DataInputStream(chunksOf(pieces, next))), next::get)
+                : pieces.stream().mapToLong(piece -> piece.length).sum();
+    }
+
+    private static Chunks chunksOf(List<byte[]> pieces, AtomicInteger next) {
+        return new Chunks(() -> next.get() < pieces.size() ? pieces.get(next.getAndIncrement()) : new byte[0]);
     }
 
     /// What the state took of the heap after the last entry, by the type's estimate.

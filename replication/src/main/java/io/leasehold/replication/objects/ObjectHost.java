@@ -2,6 +2,7 @@ package io.leasehold.replication.objects;
 
 import com.google.common.base.Preconditions;
 import io.leasehold.structures.ObjectType;
+import io.leasehold.structures.internal.replicated.LibraryType;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
 import io.leasehold.structures.internal.value.ArrayCodec;
@@ -13,34 +14,28 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.ServiceConfigurationError;
 import java.util.ServiceLoader;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/// What the objects of one node share: their types, their threads and their part of the Java heap. Thread-safe.
+/// What the objects of one node share: their types and their threads. Thread-safe.
 public final class ObjectHost implements AutoCloseable {
     /// The system property that says on how many threads an entry's operations run. With 1 they run in the order of the log.
     public static final String THREADS = "leasehold.objects.threads";
     private static final int THREADS_MAX = 1024;
     private static final Duration STALL_MAX = Duration.ofSeconds(10);
-    /// Objects may fill this part of the heap. The rest is for snapshots, kept answers, calls and the collector.
-    private static final int HEAP_PART = 4;
 
     private final Map<List<String>, ObjectType<?, ?, ?>> types = new HashMap<>();
     private final Workers workers;
-    private final long heapBytesMax;
-    private final AtomicLong heapBytes = new AtomicLong();
 
     /// @param stallMax how long the code of a type may run without finishing an operation
     /// @throws IllegalArgumentException if two types have the same names
-    public ObjectHost(List<ObjectType<?, ?, ?>> all, int threads, Duration stallMax, long heapBytesMax, LongSupplier clock) {
+    public ObjectHost(List<ObjectType<?, ?, ?>> all, int threads, Duration stallMax, LongSupplier clock) {
         for (ObjectType<?, ?, ?> type : all) {
             ObjectType<?, ?, ?> rival = types.put(Spec.signature(type), type);
             Preconditions.checkArgument(rival == null, "the object types %s and %s have the same name, %s", type.getClass().getName(),
                     rival == null ? "" : rival.getClass().getName(), type.name());
         }
-        this.heapBytesMax = heapBytesMax;
         workers = new Workers(threads, stallMax, clock);
     }
 
@@ -55,7 +50,7 @@ public final class ObjectHost implements AutoCloseable {
         try {
             List<ObjectType<?, ?, ?>> found = new ArrayList<>();
             ServiceLoader.load(ObjectType.class).forEach(found::add);
-            return new ObjectHost(found, threads, STALL_MAX, Runtime.getRuntime().maxMemory() / HEAP_PART, clock);
+            return new ObjectHost(found, threads, STALL_MAX, clock);
         } catch (ServiceConfigurationError | LinkageError e) {
             throw new IllegalArgumentException("an object type on the class path cannot be loaded: " + e, e);
         }
@@ -79,27 +74,23 @@ public final class ObjectHost implements AutoCloseable {
         return workers;
     }
 
-    public void noteGrowth(long bytes) {
-        heapBytes.addAndGet(bytes);
+    public boolean isOfLibrary(Spec spec) {
+        return types.get(spec.type()) instanceof LibraryType;
     }
 
     /// Examines a change before the leader proposes it. The log thus holds only what some version of the type can decode, and a replica
     /// that cannot knows that its own code is at fault.
     ///
-    /// @param exceedsQuota is asked if the change may grow
+    /// @param isFull is asked if the change may grow
     /// @return `null` if it may be proposed
-    public @Nullable Answer refusal(Spec spec, byte[] operation, BooleanSupplier exceedsQuota) {
+    public @Nullable Answer refusal(Spec spec, byte[] operation, BooleanSupplier isFull) {
         boolean mayGrow;
         try {
             mayGrow = mayGrow(typeOf(spec), operation);
         } catch (Exception | Error e) {
             return Instance.failed(e, false);
         }
-        return mayGrow && (!hasRoomFor(operation.length) || exceedsQuota.getAsBoolean()) ? new Answer.Full() : null;
-    }
-
-    public boolean hasRoomFor(int bytes) {
-        return heapBytes.get() + bytes <= heapBytesMax;
+        return mayGrow && isFull.getAsBoolean() ? new Answer.Full() : null;
     }
 
     private static <O> boolean mayGrow(ObjectType<?, O, ?> type, byte[] bytes) {

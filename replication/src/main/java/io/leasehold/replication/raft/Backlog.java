@@ -111,13 +111,15 @@ final class Backlog<T> {
     }
 
     /// Removes the oldest requests that fit into `bytes` together, past those that do not. It does not wait.
-    List<T> takeWithin(int bytes) {
+    ///
+    /// @param eachBytes the most that one of them has
+    List<T> takeWithin(int bytes, int eachBytes) {
         lock.lock();
         try {
             List<T> batch = new ArrayList<>();
             int leftBytes = bytes;
             for (Map.Entry<T, Integer> request : waiting.entrySet()) {
-                if (request.getValue() <= leftBytes) {
+                if (request.getValue() <= Math.min(leftBytes, eachBytes)) {
                     batch.add(request.getKey());
                     leftBytes -= request.getValue();
                 }

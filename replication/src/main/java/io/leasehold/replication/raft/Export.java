@@ -16,6 +16,7 @@ import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -31,7 +32,6 @@ public final class Export {
     private static final int POLLS_MAX = 100;
     private static final int POLLS_PER_PAGE = 40;
     private static final Duration PAGE_WAIT = Duration.ofSeconds(1);
-    private static final long KEPT_BYTES_MAX = Runtime.getRuntime().maxMemory() / 4;
     private static final long TAKEN = -1;
 
     private final long id;
@@ -78,11 +78,13 @@ public final class Export {
     }
 
     /// Captures the structures. The machine must not change meanwhile.
-    void start(Machine machine) {
+    ///
+    /// @param holdsTooMuch whether what is overwritten has no more room
+    void start(Machine machine, BooleanSupplier holdsTooMuch) {
         Image image = machine.export(slots);
         Threads.daemon("leasehold-export").start(() -> {
             try {
-                write(image);
+                write(image, holdsTooMuch);
             } catch (RuntimeException | Error e) {
                 cancel(e.toString());
             } finally {
@@ -92,12 +94,12 @@ public final class Export {
         });
     }
 
-    private void write(Image image) {
+    private void write(Image image, BooleanSupplier holdsTooMuch) {
         ByteArrayOutputStream page = new ByteArrayOutputStream();
         Consumer<byte[]> out = record -> {
             for (int done = 0; done < record.length; ) {
                 if (page.size() == PAGE_BYTES) {
-                    handOver(page.toByteArray(), image);
+                    handOver(page.toByteArray(), holdsTooMuch);
                     page.reset();
                 }
                 int length = Math.min(record.length - done, PAGE_BYTES - page.size());
@@ -107,18 +109,18 @@ public final class Export {
         };
         destroyed.forEach(new ExportWriter(out)::endDestroyed);
         image.writeTo(out);
-        handOver(page.toByteArray(), image);
-        handOver(new byte[0], image);
+        handOver(page.toByteArray(), holdsTooMuch);
+        handOver(new byte[0], holdsTooMuch);
     }
 
-    private void handOver(byte[] page, Image image) {
+    private void handOver(byte[] page, BooleanSupplier holdsTooMuch) {
         try {
             do {
                 if (pollsLeft-- == 0) {
                     cancel("the dump reads too slowly");
                 }
-                if (image.keptBytes() > KEPT_BYTES_MAX) {
-                    cancel("what clients have overwritten since fills a quarter of its Java heap");
+                if (holdsTooMuch.getAsBoolean()) {
+                    cancel("what clients have overwritten since has no more room on its Java heap");
                 }
                 if (failure.get() != null) {
                     throw new CancellationException(failure.get());

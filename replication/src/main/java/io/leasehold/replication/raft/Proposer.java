@@ -8,6 +8,7 @@ import io.leasehold.replication.state.Held;
 import io.leasehold.replication.state.HeldMap;
 import io.leasehold.replication.state.HeldObject;
 import io.leasehold.replication.state.LockChange;
+import io.leasehold.replication.state.Machine;
 import io.leasehold.replication.state.Structures;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
 import io.leasehold.structures.internal.replicated.protocol.Command;
@@ -52,6 +53,10 @@ public final class Proposer {
     private static final long LINGER_NANOS_MAX = 20_000_000;
     /// What an item may take in an entry besides its request: the structure that it attaches.
     private static final int ITEM_BYTES = 1 << 10;
+    /// An entry that is full takes so much of short requests along.
+    private static final int RIDERS_BYTES = Settings.ENTRY_BYTES / 2;
+    private static final int SHORT_BYTES = 16 << 10;
+    private static final long FORGETTING_MICROS = 1_000_000;
 
     private final int group;
     private final RaftServer server;
@@ -243,9 +248,15 @@ public final class Proposer {
 
     /// Appends an entry if keys have expired or claims have lapsed, since only entries advance the time of the log.
     void tick() {
-        if (backlog.size() == 0 && isDueWithin(0)) {
+        if (backlog.size() == 0 && (isDueWithin(0) || mustForget())) {
             backlog.add(new Pending(List.of(), 0), 0);
         }
+    }
+
+    /// A node that old lanes have filled refuses commands without an entry, and only an entry forgets lanes.
+    private boolean mustForget() {
+        return node.room().applyAsLong(group) < Machine.SHORT_BYTES && time.micros() - replica.timeMicros() > FORGETTING_MICROS
+                && !replica.history().isEmpty() && replica.hasSpareLanes();
     }
 
     /// Whether the log needs an entry within so much time, even if no request comes.
@@ -282,6 +293,8 @@ public final class Proposer {
                 } else if (batch.getFirst().bytes > Settings.ENTRY_BYTES) {
                     appendInPieces(term, batch.getFirst());
                 } else {
+                    // One client's burst of long requests must not hold up the short ones of others.
+                    batch.addAll(backlog.takeWithin(RIDERS_BYTES, SHORT_BYTES));
                     append(term, batch);
                 }
             }
@@ -341,7 +354,7 @@ public final class Proposer {
         List<Answer> answers = List.of();
         for (int from = 0; from < bytes.length && (from == 0 || !answers.isEmpty()); from += Settings.ENTRY_BYTES) {
             int to = Math.min(bytes.length, from + Settings.ENTRY_BYTES);
-            List<Pending> riders = backlog.takeWithin(Settings.ENTRY_BYTES / 2);
+            List<Pending> riders = backlog.takeWithin(RIDERS_BYTES, RIDERS_BYTES);
             List<Entry.Item> items = itemsOf(riders);
             items.addAll(pending.items.subList(0, from == 0 ? pending.items.size() - 1 : 0));
             items.add(new Entry.Piece(from == 0, to == bytes.length, Arrays.copyOfRange(bytes, from, to)));
@@ -366,7 +379,12 @@ public final class Proposer {
     }
 
     private void respond(Pending pending, Answer answer) {
-        pending.response.complete(new Response(replica.timeMicros(), answer));
+        if (!answer.equals(Machine.DEFERRED)) {
+            pending.response.complete(new Response(replica.timeMicros(), answer));
+        } else if (node.tables().payer().budget().isShortForCalls() || pending.response.isDone() || !backlog.add(pending, pending.bytes)) {
+            // The client asks again, which it can only when it has taken the responses that fill the heap.
+            pending.response.complete(redirect());
+        }
     }
 
     /// Appends an entry, and waits until this node has applied it.

@@ -55,6 +55,10 @@ final class RatisLog extends Handler {
     @Override
     public synchronized void publish(LogRecord record) {
         Throwable thrown = record.getThrown();
+        if (thrown != null && Throwables.getCausalChain(thrown).stream().anyMatch(OutOfMemoryError.class::isInstance)) {
+            // The process of a node ends on that.
+            Logger.getLogger("").log(record);
+        }
         if (thrown == null ? record.getLevel().intValue() < Level.SEVERE.intValue() : isRoutine(thrown)) {
             return;
         }

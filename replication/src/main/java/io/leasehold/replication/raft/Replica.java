@@ -54,6 +54,7 @@ public final class Replica extends BaseStateMachine {
     private final int group;
     private final Surroundings node;
     private final Path root;
+    private final LogCache cache;
     /// Held while the machine changes.
     private final ReentrantLock lock = new ReentrantLock();
     private final Set<Watch> watches = ConcurrentHashMap.newKeySet();
@@ -90,6 +91,7 @@ public final class Replica extends BaseStateMachine {
         this.group = group;
         this.node = node;
         this.root = root;
+        cache = new LogCache(node.tables().payer());
     }
 
     /// The contents of the group; `null` while it has none.
@@ -126,6 +128,11 @@ public final class Replica extends BaseStateMachine {
         } finally {
             lock.unlock();
         }
+    }
+
+    boolean hasSpareLanes() {
+        Machine now = machine;
+        return now != null && now.hasSpareLanes();
     }
 
     OptionalLong authorisedNanos() {
@@ -198,7 +205,7 @@ public final class Replica extends BaseStateMachine {
         try {
             discard();
             Machine fresh = new Machine(group == Place.CATALOGUE.group() ? new Catalogue()
-                    : new Structures(node.tables(), node.objects()));
+                    : new Structures(node.tables(), node.objects()), node.tables().payer());
             // An authority in the snapshot was proposed before that existed, so the time of loading counts towards the wait for it.
             long startNanos = node.clock().getAsLong();
             TermIndex position = snapshots().load(fresh);
@@ -258,6 +265,7 @@ public final class Replica extends BaseStateMachine {
             }
         }
         snapshots().noteEntry(bytes.size());
+        cache.noteEntry(bytes.size());
         updateLastAppliedTermIndex(logged.getTerm(), logged.getIndex());
         return answers;
     }
@@ -325,7 +333,7 @@ public final class Replica extends BaseStateMachine {
             if (now == null || isStopped || isExporting() || snapshots().isWriting() || snapshots().isDue()) {
                 return false;
             }
-            export.start(now);
+            export.start(now, node.tables()::holdsTooMuchForImages);
             lastExport = export;
             return true;
         } finally {
@@ -371,6 +379,7 @@ public final class Replica extends BaseStateMachine {
     @Override
     public void close() throws IOException {
         stop();
+        cache.close();
         snapshots().close();
         lock.lock();
         try {

@@ -19,6 +19,8 @@ final class Settings {
     /// A leader puts no more than this into an entry, apart from headers.
     static final int ENTRY_BYTES = 1 << 20;
     static final int SEGMENT_BYTES = 4 << 20;
+    /// Beyond so many closed ones, Ratis drops the entries that it has applied and sent.
+    static final int CACHED_SEGMENTS = 1;
     private static final Duration HURRIED_MIN = Duration.ofMillis(20);
     private static final Duration HURRIED_MAX = Duration.ofMillis(200);
 
@@ -73,7 +75,7 @@ final class Settings {
         Log.setSegmentSizeMax(properties, SizeInBytes.valueOf(SEGMENT_BYTES));
         // Each election syncs so many zeroes, and each scrub reads them.
         Log.setPreallocatedSize(properties, SizeInBytes.valueOf(ENTRY_BYTES / 8));
-        Log.setSegmentCacheNumMax(properties, 2);
+        Log.setSegmentCacheNumMax(properties, CACHED_SEGMENTS);
     }
 
     private static TimeDuration of(Duration time) {

@@ -32,6 +32,8 @@ import org.jspecify.annotations.Nullable;
 public final class Catalogue extends Contents {
     private static final int NAMES_MAX = 1 << 16;
     private static final int PARTITIONS_MAX = 64;
+    /// What the place of a structure takes of the Java heap, with a name and its codecs.
+    private static final long PLACE_BYTES = 768;
 
     private final NavigableMap<String, Structure> byName = new ConcurrentSkipListMap<>();
     private final Map<Place, Spec> byPlace = new ConcurrentHashMap<>();
@@ -202,6 +204,11 @@ public final class Catalogue extends Contents {
             structure.places().forEach(byPlace::remove);
         }
         return structure;
+    }
+
+    @Override
+    long bookkeepingBytes() {
+        return PLACE_BYTES * byPlace.size() + locks.heapBytes();
     }
 
     @Override

@@ -34,6 +34,9 @@ public abstract sealed class Contents permits Catalogue, Structures {
     void flush() {
     }
 
+    /// What it takes of the Java heap, as far as its structures do not charge that themselves.
+    abstract long bookkeepingBytes();
+
     abstract Image capture();
 
     /// Reads the records of an image into contents that are empty.

@@ -48,11 +48,6 @@ final class ExportImage implements Image {
     }
 
     @Override
-    public long keptBytes() {
-        return images.values().stream().mapToLong(Image::keptBytes).sum();
-    }
-
-    @Override
     public void release() {
         images.values().forEach(Image::release);
     }

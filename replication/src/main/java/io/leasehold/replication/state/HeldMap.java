@@ -1,6 +1,8 @@
 package io.leasehold.replication.state;
 
 import com.google.common.primitives.Longs;
+import io.leasehold.lease.internal.ledger.Charge;
+import io.leasehold.lease.internal.ledger.Purpose;
 import io.leasehold.structures.internal.backup.ExportWriter;
 import io.leasehold.structures.internal.map.feed.Event;
 import io.leasehold.structures.internal.map.feed.EventLog;
@@ -24,6 +26,8 @@ import org.jspecify.annotations.Nullable;
 public final class HeldMap extends HeldTable {
     /// An entry removes at most so many expired keys, so that a wave of them does not hold up writes.
     private static final int EXPIRED_MAX = 1024;
+    /// What a key takes in the index of expiry besides its bytes.
+    private static final int EXPIRY_BYTES = 104;
     private static final int SHORT_ROW_BYTES = 1024;
     /// All replicas number the events alike, so they have one log. A reader notices a restore by its position in the group.
     private static final long LOG_ID = 1;
@@ -32,14 +36,18 @@ public final class HeldMap extends HeldTable {
     /// Holds the new row of one edit after the other.
     private final ByteBuffer shortRow = ByteBuffer.allocate(SHORT_ROW_BYTES);
     /// It stays empty unless the map has events.
-    private final EventLog log = new EventLog(LOG_ID);
+    private final EventLog log;
+    private final Charge expiryCharge;
     private long count;
+    private long expiryBytes;
 
     private record Expiry(long micros, Rows.Key key) {
     }
 
     HeldMap(Entry.Attach origin, Tables tables) {
         super(origin, tables);
+        log = new EventLog(LOG_ID, tables.payer(), spec().name());
+        expiryCharge = tables.payer().charge(Purpose.EXPIRY, spec().name());
     }
 
     @Override
@@ -108,7 +116,11 @@ public final class HeldMap extends HeldTable {
             if (isMet && edit.action() != Edit.Action.KEEP) {
                 next = edit.action() == Edit.Action.REMOVE ? null
                         : Row.of(edit.lifeMicros() == 0 ? 0 : now.timeMicros + edit.lifeMicros(), edit.value(), shortRow);
-                if (!now.reserve(Rows.bytesOf(edit.key(), next) - Rows.bytesOf(edit.key(), row))) {
+                long growthBytes = Rows.bytesOf(edit.key(), next) - Rows.bytesOf(edit.key(), row);
+                if (now.hasTermId && expires(next) && !expires(row)) {
+                    growthBytes = Math.max(growthBytes, expiryBytesOf(edit.key()));
+                }
+                if (!now.reserve(growthBytes)) {
                     return row;
                 }
                 reindex(edit.key(), row, next, next == null ? Event.Type.REMOVED : row == null ? Event.Type.CREATED : Event.Type.UPDATED);
@@ -116,6 +128,14 @@ public final class HeldMap extends HeldTable {
             outcomes.add(new Answer.Outcome(row != null, isMet, row != null && edit.wantsValue() ? Row.copyOfValue(row) : Edit.NOTHING));
             return next;
         }
+    }
+
+    private static boolean expires(@Nullable ByteBuffer row) {
+        return row != null && Row.expiryMicros(row) != 0;
+    }
+
+    private static long expiryBytesOf(byte[] key) {
+        return (long) EXPIRY_BYTES + key.length;
     }
 
     /// Notes that `row` replaces `old`, and returns it.
@@ -127,6 +147,7 @@ public final class HeldMap extends HeldTable {
             count--;
             if (Row.expiryMicros(old) != 0) {
                 expiries.remove(new Expiry(Row.expiryMicros(old), new Rows.Key(key)));
+                expiryBytes -= expiryBytesOf(key);
             }
         }
         if (row != null) {
@@ -143,6 +164,7 @@ public final class HeldMap extends HeldTable {
     void flush() {
         super.flush();
         log.publish();
+        expiryCharge.set(expiryBytes);
     }
 
     /// The number of the last event.
@@ -164,6 +186,7 @@ public final class HeldMap extends HeldTable {
     @Override
     void destroy() {
         log.close();
+        expiryCharge.close();
         super.destroy();
     }
 
@@ -171,6 +194,7 @@ public final class HeldMap extends HeldTable {
         count++;
         if (expiryMicros != 0) {
             expiries.add(new Expiry(expiryMicros, new Rows.Key(key)));
+            expiryBytes += expiryBytesOf(key);
         }
     }
 
@@ -189,5 +213,6 @@ public final class HeldMap extends HeldTable {
             log.skip(Longs.fromByteArray(records.get()));
         }
         rows.load(records, (key, row) -> index(key, Row.expiryMicros(row)));
+        expiryCharge.set(expiryBytes);
     }
 }

@@ -1,5 +1,7 @@
 package io.leasehold.replication.state;
 
+import io.leasehold.lease.internal.ledger.Charge;
+import io.leasehold.lease.internal.ledger.Purpose;
 import io.leasehold.replication.objects.Chunks;
 import io.leasehold.replication.objects.Instance;
 import io.leasehold.replication.objects.ObjectHost;
@@ -36,10 +38,20 @@ import org.jspecify.annotations.Nullable;
 public final class HeldObject extends Held {
     private static final System.Logger LOG = System.getLogger(HeldObject.class.getName());
     private static final String UNFINISHED = "its restore from a dump has not finished";
+    /// So many commands run before the object looks at their answers and its room again. Those of a user's type need more to run in
+    /// parallel. These belong to the format of a log.
+    private static final int LIBRARY_SLICE = 8;
+    private static final int SLICE = 64;
+    /// What an image keeps of a change besides the bytes that this has replaced.
+    private static final int CHANGE_BYTES = 128;
 
     private final Tables tables;
     private final ObjectHost host;
-    private KeptAnswers kept = new KeptAnswers();
+    private final KeptAnswers kept;
+    private final Charge charge;
+    /// What the open image may keep of an earlier state, up to the size of that.
+    private volatile @Nullable Charge overwritten;
+    private long capturedBytes;
     /// `null` once the object is suspended or destroyed.
     private volatile @Nullable Instance<?, ?, ?> instance;
     private volatile @Nullable String suspension;
@@ -47,11 +59,16 @@ public final class HeldObject extends Held {
     /// The pieces of the snapshot that a restore has sent so far.
     private final List<byte[]> loaded = Collections.synchronizedList(new ArrayList<>());
     private long loadedBytes;
+    // What the commands of the entry at hand have brought and got so far.
+    private long requestBytes;
+    private long answerBytes;
 
     HeldObject(Entry.Attach origin, Tables tables, ObjectHost host) {
         super(origin);
         this.tables = tables;
         this.host = host;
+        kept = new KeptAnswers(tables.payer(), spec().name());
+        charge = tables.payer().charge(Purpose.OBJECTS, spec().name());
         String lack = host.lack(origin.spec());
         try {
             if (lack != null) {
@@ -75,23 +92,33 @@ public final class HeldObject extends Held {
         long growth = bytes - storedBytes;
         storedBytes = bytes;
         tables.noteGrowth(growth);
-        host.noteGrowth(growth);
+        charge.set(bytes);
     }
 
     private void suspend(String reason, @Nullable Throwable cause) {
         destroy();
         suspension = cause == null ? reason : reason + ": " + Instance.describe(cause);
+        // A node ends when it logs an OutOfMemoryError, and one operation must not end all replicas at each replay.
         LOG.log(Level.ERROR, "this node suspends the " + spec().kind().noun() + " '" + spec().name() + "', because " + suspension
                 + ". Its state stays on the disk, and the log of its group grows until you mend the cause and restart the node, or destroy"
-                + " the object", cause);
+                + " the object", cause instanceof OutOfMemoryError ? null : cause);
     }
 
     /// Runs the commands of one entry, each once, with the outcome that they would have in the order of the log.
     List<Answer> invoke(List<Command> commands, Moment now) {
         kept.forgetOld(now.timeMicros);
         List<Answer> answers = new ArrayList<>(commands.size());
+        boolean isOfLibrary = host.isOfLibrary(spec());
+        int slice = !now.hasTermId ? commands.size() : isOfLibrary ? LIBRARY_SLICE : SLICE;
+        long firstBytes = storedBytes;
+        answerBytes = 0;
+        requestBytes = 0;
         while (answers.size() < commands.size()) {
             Command first = commands.get(answers.size());
+            if (now.defersAfter(answerBytes)) {
+                answers.add(Machine.DEFERRED);
+                continue;
+            }
             if (!loaded.isEmpty() || isLoad(first)) {
                 answers.add(runWhileLoading(first, now));
                 continue;
@@ -99,10 +126,12 @@ public final class HeldObject extends Held {
             // A second command of a lane may be a retry, which needs the answer to the first.
             Set<UUID> lanes = new HashSet<>();
             int end = answers.size();
-            while (end < commands.size() && !isLoad(commands.get(end)) && lanes.add(commands.get(end).lane())) {
+            while (end < commands.size() && lanes.size() < slice && !isLoad(commands.get(end)) && lanes.add(commands.get(end).lane())) {
                 end++;
             }
-            answers.addAll(invokeDistinct(commands.subList(answers.size(), end), now));
+            // The estimate of a user's type may differ between replicas.
+            long usedBytes = !now.hasTermId ? 0 : isOfLibrary ? storedBytes - firstBytes : requestBytes;
+            answers.addAll(invokeDistinct(commands.subList(answers.size(), end), now.roomBytes() - Math.max(0, usedBytes), now));
         }
         return answers;
     }
@@ -145,6 +174,9 @@ public final class HeldObject extends Held {
             addLoaded(load.bytes());
             use(running);
         } else {
+            if (now.hasTermId && running.sizeAfterRestore(List.copyOf(loaded)) - loadedBytes > Math.max(0, now.roomBytes())) {
+                return new Answer.Full();
+            }
             Instance<?, ?, ?> restored = running.restore(List.copyOf(loaded));
             running.abandon();
             forgetLoaded();
@@ -163,26 +195,77 @@ public final class HeldObject extends Held {
         loadedBytes = 0;
     }
 
-    private List<Answer> invokeDistinct(List<Command> commands, Moment now) {
+    private List<Answer> invokeDistinct(List<Command> commands, long roomBytes, Moment now) {
         Instance<?, ?, ?> running = instance;
         if (running != null) {
             List<@Nullable Answer> earlier = new ArrayList<>();
             List<byte[]> fresh = new ArrayList<>();
+            long freshBytes = 0;
             for (Command command : commands) {
                 earlier.add(kept.instead(command));
                 if (earlier.getLast() == null) {
                     fresh.add(((Operation.Invoke) command.operation()).operation());
+                    freshBytes += fresh.getLast().length;
+                } else {
+                    answerBytes += kept.lengthFor(command);
                 }
             }
+            requestBytes += freshBytes;
+            if (overwritten != null) {
+                tables.awaitImage(() -> overwritten != null);
+            }
             try {
-                List<Answer> results = running.apply(fresh, now.roomBytes(), now.timeMicros, now.hasTermId);
+                List<Answer> results = running.apply(fresh, roomBytes, now.timeMicros, now.hasTermId);
+                long earlierBytes = storedBytes;
                 use(running);
+                noteOverwritten(freshBytes + (long) CHANGE_BYTES * fresh.size() + Math.abs(earlierBytes - storedBytes));
                 return merge(commands, earlier, results, now);
             } catch (ExecutionException e) {
                 suspend("entry " + now.index + " of its log failed", e.getCause());
             }
         }
         return Collections.nCopies(commands.size(), new Answer.Suspended(true, Objects.requireNonNull(suspension)));
+    }
+
+    /// A type does not say what its snapshot holds on to, so this is an estimate.
+    private void noteOverwritten(long bytes) {
+        Charge open = overwritten;
+        if (open != null) {
+            open.set(Math.min(capturedBytes, open.bytes() + bytes));
+        }
+    }
+
+    private Image charged(Image image) {
+        Charge open = tables.payer().charge(Purpose.SNAPSHOTS, spec().name());
+        capturedBytes = storedBytes;
+        overwritten = open;
+        return new Image() {
+            @Override
+            public void writeTo(Consumer<byte[]> records) {
+                image.writeTo(records);
+            }
+
+            @Override
+            public void release() {
+                image.release();
+                overwritten = null;
+                open.close();
+            }
+        };
+    }
+
+    @Override
+    void flush() {
+        kept.flush();
+    }
+
+    void forgetSpare(long timeMicros) {
+        kept.forgetSpare(timeMicros);
+        kept.flush();
+    }
+
+    boolean hasSpareLanes() {
+        return kept.hasSpareLanes();
     }
 
     private List<Answer> merge(List<Command> commands, List<@Nullable Answer> earlier, List<Answer> results, Moment now) {
@@ -192,6 +275,7 @@ public final class HeldObject extends Held {
             Answer answer = earlier.get(answers.size());
             if (answer == null) {
                 answer = results.get(taken++);
+                answerBytes += KeptAnswers.lengthOf(answer);
                 kept.keep(command, answer, now.timeMicros);
             }
             answers.add(answer);
@@ -233,7 +317,7 @@ public final class HeldObject extends Held {
     void expire(Moment now) {
         kept.forgetOld(now.timeMicros);
         if (stateDueMicros() <= now.timeMicros) {
-            List<Answer> _ = invokeDistinct(List.of(), now);
+            List<Answer> _ = invokeDistinct(List.of(), now.roomBytes(), now);
         }
     }
 
@@ -241,7 +325,8 @@ public final class HeldObject extends Held {
     @Override
     Image capture() {
         Image mark = Image.of(loaded.isEmpty() ? List.of() : List.of(new byte[0]));
-        return Image.concat(List.of(mark, Image.of(List.copyOf(loaded)), mark, kept.capture(), captureState(UnaryOperator.identity())));
+        return Image.concat(List.of(mark, Image.of(List.copyOf(loaded)), mark, kept.capture(),
+                charged(captureState(UnaryOperator.identity()))));
     }
 
     /// A snapshot's last piece is empty, which tells an empty snapshot from an object that was never used.
@@ -250,9 +335,9 @@ public final class HeldObject extends Held {
         if (!loaded.isEmpty()) {
             return failing(UNFINISHED);
         }
-        return Optional.ofNullable(instance).flatMap(Instance::export)
+        return charged(Optional.ofNullable(instance).flatMap(Instance::export)
                 .<Image>map(pieces -> records -> pieces.forEach(piece -> records.accept(ExportWriter.piece(piece))))
-                .orElseGet(() -> captureState(ExportWriter::piece));
+                .orElseGet(() -> captureState(ExportWriter::piece)));
     }
 
     private Image captureState(UnaryOperator<byte[]> toRecord) {
@@ -337,6 +422,6 @@ public final class HeldObject extends Held {
         }
         forgetLoaded();
         use(null);
-        kept = new KeptAnswers();
+        kept.close();
     }
 }

@@ -4,6 +4,8 @@ import com.google.common.collect.Range;
 import com.google.common.collect.RangeSet;
 import com.google.common.collect.TreeRangeSet;
 import com.google.common.primitives.Longs;
+import io.leasehold.lease.internal.ledger.Charge;
+import io.leasehold.lease.internal.ledger.Purpose;
 import io.leasehold.structures.internal.backup.ExportWriter;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
 import io.leasehold.structures.internal.replicated.protocol.Decoder;
@@ -21,6 +23,12 @@ import java.util.function.Supplier;
 
 /// A queue. Each element is a row under its id, and the lowest id that waits is the head, so one that comes back is taken first.
 final class HeldQueue extends HeldTable {
+    /// What a claim takes of the Java heap, and a range of ids as well.
+    private static final int CLAIM_BYTES = 128;
+    /// A full node gives out no more claims than these. This belongs to the format of a log.
+    private static final int CLAIMS_WHEN_FULL = 1 << 16;
+
+    private final Charge charge;
     private final RangeSet<Long> waiting = TreeRangeSet.create();
     /// By their ids, the one that lapses first at the front.
     private final SequencedMap<Long, Claim> claims = new LinkedHashMap<>();
@@ -32,6 +40,23 @@ final class HeldQueue extends HeldTable {
 
     HeldQueue(Entry.Attach origin, Tables tables) {
         super(origin, tables);
+        charge = tables.payer().charge(Purpose.EXPIRY, spec().name());
+    }
+
+    @Override
+    void flush() {
+        super.flush();
+        recount();
+    }
+
+    private void recount() {
+        charge.set((long) CLAIM_BYTES * (claims.size() + Math.max(0, waiting.asRanges().size() - 1)));
+    }
+
+    @Override
+    void destroy() {
+        charge.close();
+        super.destroy();
     }
 
     @Override
@@ -108,6 +133,10 @@ final class HeldQueue extends HeldTable {
     }
 
     private Answer take(int most, Moment now) {
+        long claimBytes = (long) CLAIM_BYTES * Math.clamp(most, 1, Operation.BATCH_MAX);
+        if (now.hasTermId && claims.size() >= CLAIMS_WHEN_FULL && !now.reserve(claimBytes)) {
+            return new Answer.Full();
+        }
         Answer.Elements first = browse(waiting, -1, most, now);
         for (Answer.Element element : first.elements()) {
             removeWaiting(element.id());
@@ -186,5 +215,6 @@ final class HeldQueue extends HeldTable {
                 addWaiting(Longs.fromByteArray(key));
             }
         });
+        recount();
     }
 }

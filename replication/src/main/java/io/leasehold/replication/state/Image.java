@@ -14,11 +14,6 @@ public interface Image {
     default void release() {
     }
 
-    /// About how much of the Java heap it takes to keep that.
-    default long keptBytes() {
-        return 0;
-    }
-
     /// An image of records that are at hand.
     static Image of(List<byte[]> records) {
         return records::forEach;

@@ -1,38 +1,65 @@
 package io.leasehold.replication.state;
 
+import com.google.common.base.Strings;
+import io.leasehold.lease.internal.ledger.Charge;
+import io.leasehold.lease.internal.ledger.KeptResponses;
+import io.leasehold.lease.internal.ledger.Payer;
+import io.leasehold.lease.internal.ledger.Purpose;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
 import io.leasehold.structures.internal.replicated.protocol.Command;
 import io.leasehold.structures.internal.replicated.protocol.Decoder;
 import io.leasehold.structures.internal.replicated.protocol.Encoder;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Objects;
 import java.util.SequencedMap;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /// The answer to the last command of each lane, so that a retry gets it instead of running again. Not thread-safe.
 ///
 /// It forgets old lanes. A command of an unknown lane runs only if its client has seen a later time than any forgotten answer has, for
 /// only then can it not have run before. The limits below decide what the log means, and so belong to its format.
+///
+/// The bytes of a long answer do not: a replica that is short of memory drops them by itself, and still runs no retry.
 final class KeptAnswers {
     private static final long AGE_MICROS_MAX = TimeUnit.MINUTES.toMicros(10);
     private static final long BYTES_MAX = 96 << 20;
     /// What a lane counts besides its answer, which bounds their number at about 100,000.
     private static final int LANE_BYTES = 1 << 10;
+    /// A node that is nearly full forgets lanes after this time already, but for so many.
+    private static final int SPARE_LANES = 64;
+    private static final long SPARE_AGE_MICROS = TimeUnit.SECONDS.toMicros(10);
+    /// What an element or the outcome of an edit counts besides its value.
+    private static final int PART_BYTES = 64;
+
+    /// What a lane takes of the Java heap besides its answer.
+    private static final int LANE_HEAP_BYTES = 160;
+    private static final byte[] LONG = {};
 
     /// The oldest first.
     private final SequencedMap<UUID, Kept> byLane = new LinkedHashMap<>();
+    private final KeptResponses<UUID> longAnswers;
+    private final Charge charge;
     private long bytes;
+    private long heapBytes;
     private long forgottenMicros = -1;
+    private volatile boolean hasSpareLanes;
 
+    /// @param answer empty if it is long
+    /// @param countedBytes its length, but 0 for a failure: the text of that may differ between replicas, which must all forget the same
+    ///                     lanes
     @SuppressWarnings("ArrayRecordComponent") // It is not copied, and no code compares these.
-    private record Kept(UUID lane, long sequence, long timeMicros, byte[] answer) {
-        /// The text of a failure may differ between replicas, which must all forget the same lanes.
-        long bytes() {
-            return (long) LANE_BYTES + (answer[0] == Answer.Failed.CODE ? 0 : answer.length);
-        }
+    private record Kept(UUID lane, long sequence, long timeMicros, byte[] answer, int countedBytes) {
+    }
+
+    /// @param structure its name; empty for a whole group
+    KeptAnswers(Payer payer, String structure) {
+        longAnswers = new KeptResponses<>(payer, structure);
+        charge = payer.charge(Purpose.BOOKKEEPING, structure);
     }
 
     /// What to answer instead of running `command`; `null` if it is to run.
@@ -45,7 +72,18 @@ final class KeptAnswers {
             return null;
         }
         // The client has given an earlier command up, and waits for it no more.
-        return command.sequence() == last.sequence ? Decoder.read(last.answer, Answer::decode) : new Answer.Forgotten();
+        byte[] answer = command.sequence() == last.sequence ? answerOf(last) : null;
+        return answer == null ? new Answer.Forgotten() : Decoder.read(answer, Answer::decode);
+    }
+
+    /// What a retry counts towards the answers of its entry, whether or not this replica still has the bytes.
+    long lengthFor(Command command) {
+        Kept last = byLane.get(command.lane());
+        return last == null || last.sequence != command.sequence() ? 0 : last.countedBytes;
+    }
+
+    private byte @Nullable [] answerOf(Kept kept) {
+        return kept.answer.length > 0 ? kept.answer : longAnswers.find(kept.lane, kept.sequence);
     }
 
     /// What `command` has been answered; `null` if it has not run, or is forgotten.
@@ -57,12 +95,41 @@ final class KeptAnswers {
     void keep(Command command, Answer answer, long timeMicros) {
         Encoder out = new Encoder();
         answer.encode(out);
-        put(new Kept(command.lane(), command.sequence(), timeMicros, out.toBytes()));
+        put(command.lane(), command.sequence(), timeMicros, out.toBytes());
     }
 
-    private void put(Kept kept) {
-        Kept replaced = byLane.putLast(kept.lane, kept);
-        bytes += kept.bytes() - (replaced == null ? 0 : replaced.bytes());
+    private void put(UUID lane, long sequence, long timeMicros, byte[] answer) {
+        boolean isFailure = answer[0] == Answer.Failed.CODE;
+        boolean isLong = !isFailure && answer.length >= KeptResponses.BYTES_MIN;
+        Kept kept = new Kept(lane, sequence, timeMicros, isLong ? LONG : answer, isFailure ? 0 : answer.length);
+        Kept replaced = byLane.putLast(lane, kept);
+        if (replaced != null) {
+            subtract(replaced);
+        }
+        bytes += (long) LANE_BYTES + kept.countedBytes;
+        heapBytes += (long) LANE_HEAP_BYTES + kept.answer.length;
+        if (isLong && answer[0] != Answer.Suspended.CODE) {
+            longAnswers.keep(lane, sequence, answer);
+        }
+    }
+
+    private void subtract(Kept kept) {
+        bytes -= (long) LANE_BYTES + kept.countedBytes;
+        heapBytes -= (long) LANE_HEAP_BYTES + kept.answer.length;
+        if (kept.answer.length == 0) {
+            longAnswers.forget(kept.lane);
+        }
+    }
+
+    /// Ends an entry.
+    void flush() {
+        charge.set(heapBytes);
+        hasSpareLanes = byLane.size() > SPARE_LANES;
+    }
+
+    /// Whether [#forgetSpare] will have something to do. Any thread may ask.
+    boolean hasSpareLanes() {
+        return hasSpareLanes;
     }
 
     /// Whether it has never kept an answer.
@@ -76,21 +143,45 @@ final class KeptAnswers {
     }
 
     void forgetOld(long timeMicros) {
-        while (!byLane.isEmpty() && (bytes > BYTES_MAX || timeMicros - byLane.firstEntry().getValue().timeMicros > AGE_MICROS_MAX)) {
-            Kept oldest = byLane.pollFirstEntry().getValue();
-            bytes -= oldest.bytes();
-            forgottenMicros = oldest.timeMicros;
+        while (!byLane.isEmpty() && (bytes > BYTES_MAX || oldestAge(timeMicros) > AGE_MICROS_MAX)) {
+            forgetOldest();
         }
     }
 
+    /// Makes room on a node that is nearly full.
+    void forgetSpare(long timeMicros) {
+        while (byLane.size() > SPARE_LANES && oldestAge(timeMicros) > SPARE_AGE_MICROS) {
+            forgetOldest();
+        }
+    }
+
+    private long oldestAge(long timeMicros) {
+        return timeMicros - byLane.firstEntry().getValue().timeMicros;
+    }
+
+    private void forgetOldest() {
+        Kept oldest = byLane.pollFirstEntry().getValue();
+        subtract(oldest);
+        forgottenMicros = oldest.timeMicros;
+    }
+
+    /// A long answer that a later one has replaced meanwhile is written as dropped, and the log behind the image has the later one.
     Image capture() {
         List<Kept> all = List.copyOf(byLane.values());
         byte[] header = new Encoder().i64(forgottenMicros).i32(all.size()).toBytes();
         return records -> {
             records.accept(header);
-            all.forEach(kept -> records.accept(new Encoder().i64(kept.lane.getMostSignificantBits())
-                    .i64(kept.lane.getLeastSignificantBits()).i64(kept.sequence).i64(kept.timeMicros).bytes(kept.answer).toBytes()));
+            all.forEach(kept -> records.accept(new Encoder().uuid(kept.lane).i64(kept.sequence).i64(kept.timeMicros)
+                    .bytes(Objects.requireNonNullElseGet(answerOf(kept), () -> dropped(kept.countedBytes))).toBytes()));
         };
+    }
+
+    /// An answer that no command gets otherwise. It has the length of the one that it stands for, so that each replica counts the same, and
+    /// a replica of 0.3.0 takes it to mean that the command may have run.
+    private static byte[] dropped(int length) {
+        Encoder out = new Encoder();
+        new Answer.Suspended(true, Strings.padEnd("its answer was dropped", length - 2 - Integer.BYTES, ' ')).encode(out);
+        return out.toBytes();
     }
 
     void load(byte[] header, Supplier<byte[]> records) {
@@ -99,7 +190,36 @@ final class KeptAnswers {
             return in.i32();
         });
         for (int i = 0; i < count; i++) {
-            put(Decoder.read(records.get(), in -> new Kept(new UUID(in.i64(), in.i64()), in.i64(), in.i64(), in.bytes())));
+            Decoder.read(records.get(), in -> {
+                put(new UUID(in.i64(), in.i64()), in.i64(), in.i64(), in.bytes());
+                return this;
+            });
         }
+        flush();
+    }
+
+    void close() {
+        byLane.clear();
+        hasSpareLanes = false;
+        longAnswers.close();
+        charge.close();
+    }
+
+    /// About how long an answer is, alike on all replicas.
+    static long lengthOf(Answer answer) {
+        return switch (answer) {
+            case Answer.Data(byte[] data) -> data.length;
+            case Answer.Edited(List<Answer.Outcome> outcomes) -> sum(outcomes, outcome -> outcome.value().length);
+            case Answer.Elements some -> sum(some.elements(), element -> element.bytes().length);
+            default -> 0;
+        };
+    }
+
+    private static <T> long sum(List<T> parts, ToIntFunction<T> length) {
+        long sum = 0;
+        for (T part : parts) {
+            sum += (long) PART_BYTES + length.applyAsInt(part);
+        }
+        return sum;
     }
 }

@@ -19,6 +19,7 @@ import java.util.stream.Stream;
 /// the applier changes the table, and other threads may use the public methods.
 public final class LockTable {
     private static final int HOLDS_MAX = 1 << 16;
+    private static final long HOLD_HEAP_BYTES = 384;
     /// The token of an unreplicated lock is some client's time in microseconds. These lie 142 years ahead of that, and still fit a double.
     private static final long TOKEN_BASE = 1L << 52;
     /// The name of a hold that stands for all unreplicated ones when replication begins, and keeps each lock taken until they are over.
@@ -137,5 +138,9 @@ public final class LockTable {
         isReplicated = in.bool();
         lastToken = in.i64();
         in.list(each -> new Row(each.text(), each.uuid(), each.text(), each.i64(), each.i32(), each.i64())).forEach(this::add);
+    }
+
+    long heapBytes() {
+        return HOLD_HEAP_BYTES * principals.size();
     }
 }

@@ -1,11 +1,16 @@
 package io.leasehold.replication.state;
 
-import com.google.common.primitives.Bytes;
+import io.leasehold.lease.internal.ledger.Charge;
+import io.leasehold.lease.internal.ledger.KeptResponses;
+import io.leasehold.lease.internal.ledger.Payer;
+import io.leasehold.lease.internal.ledger.Pieces;
+import io.leasehold.lease.internal.ledger.Purpose;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
 import io.leasehold.structures.internal.replicated.protocol.Command;
 import io.leasehold.structures.internal.replicated.protocol.Decoder;
 import io.leasehold.structures.internal.replicated.protocol.Encoder;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -18,18 +23,31 @@ import org.jspecify.annotations.Nullable;
 
 /// Applies a group's entries to its contents, each command once. Only the applier changes it.
 public final class Machine {
+    /// The answer to a command that has not run, because its entry has too many long answers. The leader proposes it again.
+    public static final Answer DEFERRED = new Answer.NotLeader(-1);
+    /// An entry with less room forgets lanes early. This belongs to the format of a log.
+    public static final long SHORT_BYTES = 4 << 20;
+
+    /// The objects of an entry defer each for itself. Beyond this their clients have to ask again for what the objects have kept.
+    private static final long OBJECT_ANSWER_BYTES_MAX = 24 << 20;
+
     private final Contents contents;
-    private final KeptAnswers kept = new KeptAnswers();
+    private final KeptAnswers kept;
+    private final Charge bookkeeping;
+    private final Charge piecesCharge;
     private final LogHistory history = new LogHistory();
     /// The pieces of a long command so far. Its leader puts one into each entry, so an entry without one abandons them.
-    private final List<byte[]> pieces = new ArrayList<>();
+    private final List<Pieces> pieces = new ArrayList<>();
     private volatile long timeMicros;
     private volatile int authorityMillis;
     /// The term of the last authority; 0 after a snapshot, which does not say.
     private long authorityTerm;
 
-    public Machine(Contents contents) {
+    public Machine(Contents contents, Payer payer) {
         this.contents = contents;
+        kept = new KeptAnswers(payer, "");
+        bookkeeping = payer.charge(Purpose.BOOKKEEPING, "");
+        piecesCharge = payer.charge(Purpose.CALLS, "");
     }
 
     public Contents contents() {
@@ -54,14 +72,18 @@ public final class Machine {
     /// Returns an answer for each item.
     public List<Answer> apply(Entry entry, long index) {
         history.add(entry, index);
+        long earlierMicros = timeMicros;
         timeMicros = Math.max(timeMicros + 1, entry.timeMicros());
-        Moment now = new Moment(index, timeMicros, !history.isEmpty(), entry.roomBytes());
+        Moment now = new Moment(index, earlierMicros, timeMicros, !history.isEmpty(), entry.roomBytes());
         int granted = entry.authorityMillis();
         if (granted > 0) {
             authorityMillis = authorityTerm == 0 || authorityTerm == entry.term() ? Math.max(authorityMillis, granted) : granted;
             authorityTerm = entry.term();
         }
         kept.forgetOld(now.timeMicros);
+        if (now.forgetsEarly()) {
+            kept.forgetSpare(now.timeMicros);
+        }
         contents.advance(now);
         if (!pieces.isEmpty() && entry.items().stream().noneMatch(item -> item instanceof Entry.Piece piece && !piece.isFirst())) {
             pieces.clear();
@@ -71,6 +93,19 @@ public final class Machine {
                 contents.expect(run.command());
             }
         }
+        List<Answer> answers = answer(entry, now);
+        contents.flush();
+        kept.flush();
+        recount();
+        return answers;
+    }
+
+    private void recount() {
+        bookkeeping.set(contents.bookkeepingBytes());
+        piecesCharge.set(pieces.stream().mapToLong(Pieces::length).sum());
+    }
+
+    private List<Answer> answer(Entry entry, Moment now) {
         List<Answer> answers = new ArrayList<>(entry.items().size());
         Map<Integer, SequencedMap<Integer, Command>> invocations = new TreeMap<>();
         for (Entry.Item item : entry.items()) {
@@ -79,7 +114,7 @@ public final class Machine {
                     invocations.computeIfAbsent(command.slot(), _ -> new LinkedHashMap<>()).put(answers.size(), command);
                     yield new Answer.Unsure();
                 }
-                case Entry.Run(Command command) -> run(command, now);
+                case Entry.Run(Command command) -> now.defersAfter(now.answerBytes) ? DEFERRED : run(command, now);
                 case Entry.Piece piece -> add(piece, now);
                 case Entry.OnLocks(LockChange change) -> ((Catalogue) contents).apply(change, now);
                 case Entry.Authorise _ -> new Answer.Value(0);
@@ -94,11 +129,18 @@ public final class Machine {
             });
         }
         // An object gets all its commands at once, so that those which commute can run in parallel.
-        invocations.forEach((slot, commands) -> {
-            Iterator<Answer> results = contents.invoke(slot, List.copyOf(commands.values()), now).iterator();
-            commands.keySet().forEach(position -> answers.set(position, results.next()));
-        });
-        contents.flush();
+        long objectBytes = 0;
+        for (Map.Entry<Integer, SequencedMap<Integer, Command>> invocation : invocations.entrySet()) {
+            Iterator<Answer> results = contents.invoke(invocation.getKey(), List.copyOf(invocation.getValue().values()), now).iterator();
+            for (int position : invocation.getValue().keySet()) {
+                Answer result = results.next();
+                long length = KeptAnswers.lengthOf(result);
+                objectBytes += length;
+                if (length < KeptResponses.BYTES_MIN || objectBytes <= OBJECT_ANSWER_BYTES_MAX) {
+                    answers.set(position, result);
+                }
+            }
+        }
         return answers;
     }
 
@@ -106,26 +148,33 @@ public final class Machine {
         if (pieces.isEmpty() && !piece.isFirst()) {
             return new Answer.Unsure();
         }
-        pieces.add(piece.bytes());
+        pieces.add(Pieces.of(piece.bytes()));
         if (!piece.isLast()) {
             return new Answer.Value(0);
         }
-        Command command = Decoder.read(Bytes.concat(pieces.toArray(byte[][]::new)), Command::decode);
-        pieces.clear();
+        Command command = Decoder.read(takePieces(), Command::decode);
         return command.operation() instanceof Operation.OnObject ? contents.invoke(command.slot(), List.of(command), now).getFirst()
                 : run(command, now);
     }
 
+    private byte[] takePieces() {
+        ByteBuffer whole = ByteBuffer.allocate(pieces.stream().mapToInt(Pieces::length).sum());
+        pieces.forEach(piece -> whole.put(piece.joined()));
+        pieces.clear();
+        return whole.array();
+    }
+
     private Answer run(Command command, Moment now) {
-        if (command.sequence() == 0) {
-            return contents.execute(command.slot(), command.operation(), now);
-        }
-        Answer earlier = kept.instead(command);
+        Answer earlier = command.sequence() == 0 ? null : kept.instead(command);
         if (earlier != null) {
+            now.answerBytes += kept.lengthFor(command);
             return earlier;
         }
         Answer answer = contents.execute(command.slot(), command.operation(), now);
-        kept.keep(command, answer, now.timeMicros);
+        now.answerBytes += KeptAnswers.lengthOf(answer);
+        if (command.sequence() != 0) {
+            kept.keep(command, answer, now.timeMicros);
+        }
         return answer;
     }
 
@@ -135,6 +184,12 @@ public final class Machine {
                 && structures.find(command.slot()) instanceof HeldObject object ? object.answerTo(command) : kept.answerTo(command);
     }
 
+    /// Whether an entry with little room would soon forget lanes. Any thread may ask.
+    public boolean hasSpareLanes() {
+        return kept.hasSpareLanes()
+                || (contents instanceof Structures structures && structures.objects().stream().anyMatch(HeldObject::hasSpareLanes));
+    }
+
     /// Whether it has only some pieces of a long command.
     public boolean isAmidCommand() {
         return !pieces.isEmpty();
@@ -142,7 +197,7 @@ public final class Machine {
 
     /// The state after the last entry. The caller must release it.
     public Image capture() {
-        Encoder header = new Encoder().i64(timeMicros).list(pieces, Encoder::bytes);
+        Encoder header = new Encoder().i64(timeMicros).list(pieces, (out, piece) -> out.bytes(piece.joined()));
         // A node of an earlier release must be able to load it as long as it can read the log.
         int longestMillis = authorityMillis == 0 ? Entry.Authorise.USUAL_MILLIS : authorityMillis;
         if (!history.isEmpty()) {
@@ -162,7 +217,7 @@ public final class Machine {
     public void load(Supplier<byte[]> records) {
         pieces.addAll(Decoder.read(records.get(), in -> {
             timeMicros = in.i64();
-            List<byte[]> begun = in.list(Decoder::bytes);
+            List<Pieces> begun = in.list(each -> Pieces.of(each.bytes()));
             authorityMillis = in.hasMore() ? in.i32() : Entry.Authorise.USUAL_MILLIS;
             if (in.hasMore()) {
                 history.load(in);
@@ -171,10 +226,14 @@ public final class Machine {
         }));
         kept.load(records.get(), records);
         contents.load(records);
+        recount();
     }
 
     /// Frees the memory of the node that it takes.
     public void destroy() {
+        kept.close();
+        bookkeeping.close();
+        piecesCharge.close();
         contents.destroy();
     }
 }

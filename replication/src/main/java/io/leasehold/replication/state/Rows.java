@@ -1,6 +1,9 @@
 package io.leasehold.replication.state;
 
 import io.leasehold.lease.NoSuchNameException;
+import io.leasehold.lease.internal.ledger.Charge;
+import io.leasehold.lease.internal.ledger.Pieces;
+import io.leasehold.lease.internal.ledger.Purpose;
 import io.leasehold.structures.internal.map.MapScan;
 import io.leasehold.structures.internal.map.ReplicaTable;
 import io.leasehold.structures.internal.replicated.protocol.Decoder;
@@ -33,6 +36,7 @@ final class Rows {
     private static final byte[] ABSENT = {};
 
     private final Tables tables;
+    private final String name;
     private final String heap;
     private final ReplicaTable table;
     private final Map<Key, Touched> touched = new HashMap<>();
@@ -76,6 +80,7 @@ final class Rows {
 
     Rows(Tables tables, Spec spec, int seed) {
         this.tables = tables;
+        name = spec.name();
         heap = tables.heapFor(spec);
         table = tables.create(heap, seed);
     }
@@ -116,6 +121,7 @@ final class Rows {
 
     /// Sets the row of a key, or removes it.
     void set(byte[] key, byte @Nullable [] row) {
+        awaitImage();
         Touched entry = touch(key);
         grow(bytesOf(key, row) - bytesOf(key, entry.row));
         entry.row = row;
@@ -135,6 +141,7 @@ final class Rows {
             tables.run(() -> table.prefetch(expected.subList(updates, Math.min(expected.size(), updates + BATCH_ROWS))));
         }
         updates++;
+        awaitImage();
         Update update = new Update(key, change);
         // The table lacks what has been gathered.
         if (touched.isEmpty() && tables.get(update)) {
@@ -184,6 +191,12 @@ final class Rows {
                 }
             }
             return changes ? row : stored;
+        }
+    }
+
+    private void awaitImage() {
+        if (before != null) {
+            tables.awaitImage(() -> before != null);
         }
     }
 
@@ -243,23 +256,23 @@ final class Rows {
     final class Captured implements Image {
         private final BiConsumer<Captured, Consumer<byte[]>> writer;
         /// What each key that has changed since held before.
-        private final Map<Key, byte[]> kept = new ConcurrentHashMap<>();
-        private final AtomicLong keptBytes = new AtomicLong();
+        private final Map<Key, Pieces> kept = new ConcurrentHashMap<>();
+        private final Charge charge = tables.payer().charge(Purpose.SNAPSHOTS, name);
 
         private Captured(BiConsumer<Captured, Consumer<byte[]>> writer) {
             this.writer = writer;
         }
 
         private void keep(byte[] key, byte[] row) {
-            if (kept.putIfAbsent(new Key(key), row) == null) {
-                keptBytes.addAndGet(bytesOf(key, row));
+            if (kept.putIfAbsent(new Key(key), Pieces.of(row)) == null) {
+                charge.add(bytesOf(key, row));
             }
         }
 
         byte @Nullable [] get(byte[] key) {
             byte[] now = read(() -> table.getAll(List.of(key))).getFirst();
-            byte[] old = kept.get(new Key(key));
-            return old == null ? now : old.length == 0 ? null : old;
+            Pieces old = kept.get(new Key(key));
+            return old == null ? now : old.length() == 0 ? null : old.joined();
         }
 
         /// The scan leaves out each key that has changed by the time it has read it, and the end adds what those held. A key that changes
@@ -271,10 +284,10 @@ final class Rows {
                 group.stream().filter(found -> !kept.containsKey(new Key(found.key().value())))
                         .forEach(found -> action.accept(found.key().value(), found.value().value()));
             }
-            release();
+            before = null;
             kept.forEach((key, row) -> {
-                if (row.length > 0) {
-                    action.accept(key.bytes, row);
+                if (row.length() > 0) {
+                    action.accept(key.bytes, row.joined());
                 }
             });
         }
@@ -286,13 +299,10 @@ final class Rows {
         }
 
         @Override
-        public long keptBytes() {
-            return keptBytes.get();
-        }
-
-        @Override
         public void release() {
             before = null;
+            kept.clear();
+            charge.close();
         }
     }
 

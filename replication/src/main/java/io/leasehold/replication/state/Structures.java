@@ -23,6 +23,8 @@ import org.jspecify.annotations.Nullable;
 public final class Structures extends Contents {
     /// What an empty structure takes of the node: its root, its first subtable and its first chunks.
     private static final long EMPTY_BYTES = 64 << 10;
+    /// What it takes of the Java heap, with the handle of its table.
+    private static final long STRUCTURE_HEAP_BYTES = 24 << 10;
 
     private final Tables tables;
     private final ObjectHost host;
@@ -34,6 +36,7 @@ public final class Structures extends Contents {
     private @Nullable Held latest;
     /// No structure has anything due before this.
     private volatile long dueMicros = Long.MAX_VALUE;
+    private long count;
 
     public Structures(Tables tables, ObjectHost host) {
         this.tables = tables;
@@ -70,7 +73,15 @@ public final class Structures extends Contents {
     }
 
     @Override
+    long bookkeepingBytes() {
+        return count * STRUCTURE_HEAP_BYTES;
+    }
+
+    @Override
     void advance(Moment now) {
+        if (now.forgetsEarly()) {
+            objects().forEach(object -> object.forgetSpare(now.timeMicros));
+        }
         if (dueMicros <= now.timeMicros) {
             for (Held held : bySlot.values()) {
                 if (held.dueMicros() <= now.timeMicros) {
@@ -97,6 +108,7 @@ public final class Structures extends Contents {
         Held held = Held.create(attach, tables, host);
         tables.noteGrowth(EMPTY_BYTES);
         bySlot.put(attach.slot(), held);
+        count++;
         return held;
     }
 
@@ -147,6 +159,7 @@ public final class Structures extends Contents {
         if (held != null) {
             touched.remove(held);
             latest = null;
+            count--;
             tables.noteGrowth(-EMPTY_BYTES);
             held.destroy();
         }

@@ -6,6 +6,7 @@ import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.Session;
+import io.leasehold.lease.internal.ledger.Payer;
 import io.leasehold.structures.internal.map.ReplicaTable;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
 import io.leasehold.structures.internal.retry.Pacing;
@@ -14,6 +15,7 @@ import java.time.Duration;
 import java.util.HexFormat;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
@@ -27,8 +29,12 @@ public final class Tables {
     private static final System.Logger LOG = System.getLogger(Tables.class.getName());
     private static final Duration PAUSE = Duration.ofMillis(50);
     private static final int ATTEMPTS_PER_WARNING = 100;
+    private static final Duration IMAGE_POLL = Duration.ofMillis(5);
+    /// Images may keep so much even while calls have all the room.
+    private static final long IMAGE_BYTES_MIN = 4 << 20;
 
     private final Session session;
+    private final Payer payer;
     private final Pacing pacing;
     private final RandomGenerator random;
     private final LongConsumer onFull;
@@ -37,9 +43,10 @@ public final class Tables {
 
     /// @param session the only one that may write replicas
     /// @param onFull is told what the replicas store when the node has no room for more, and throws if waiting is of no use
-    public Tables(Session session, Pacing pacing, RandomGenerator random, LongConsumer onFull) {
+    public Tables(Session session, Payer payer, Pacing pacing, RandomGenerator random, LongConsumer onFull) {
         this.onFull = onFull;
         this.session = session;
+        this.payer = payer;
         this.pacing = pacing;
         this.random = random;
     }
@@ -47,6 +54,23 @@ public final class Tables {
     /// What the replicas of all groups store at this node.
     public long storedBytes() {
         return storedBytes.get();
+    }
+
+    /// Is charged with what the replicas keep on the Java heap.
+    public Payer payer() {
+        return payer;
+    }
+
+    /// Whether what has been overwritten since snapshots and exports began takes more of the Java heap than it may.
+    public boolean holdsTooMuchForImages() {
+        return payer.bufferedBytes() > IMAGE_BYTES_MIN && !payer.mayBuffer(0);
+    }
+
+    /// Waits while that is so and an image is open. A snapshot then ends the sooner, and an export gives up.
+    void awaitImage(BooleanSupplier isOpen) {
+        while (holdsTooMuchForImages() && isOpen.getAsBoolean() && !isClosed) {
+            Uninterruptibles.sleepUninterruptibly(IMAGE_POLL);
+        }
     }
 
     void noteGrowth(long bytes) {

@@ -48,7 +48,7 @@ final class BacklogTest {
         backlog.add("b", 3);
         backlog.add("c", 1);
 
-        assertThat(List.of(backlog.takeWithin(5), backlog.take(), backlog.take()))
+        assertThat(List.of(backlog.takeWithin(5, 5), backlog.take(), backlog.take()))
                 .containsExactly(List.of("a", "b"), List.of("long"), List.of("c"));
     }
 

@@ -10,6 +10,7 @@ import io.leasehold.replication.disk.DataDirectory;
 import io.leasehold.replication.disk.GroupFiles;
 import io.leasehold.replication.objects.ObjectHost;
 import io.leasehold.replication.state.Entry;
+import io.leasehold.replication.state.Payers;
 import io.leasehold.replication.state.Tables;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.internal.replicated.Peers;
@@ -94,7 +95,8 @@ final class InboxTest {
 
     private void startGroups(Random random) {
         groups = new Groups(data, new Peers(Peers.Seeds.of(client.session()), this::playPeer, System::nanoTime),
-                new Surroundings(new Tables(client.session(), SystemSources.PACING, random, _ -> { }), ObjectHost.load(System::nanoTime),
+                new Surroundings(new Tables(client.session(), Payers.unlimited(), SystemSources.PACING, random, _ -> { }),
+                        ObjectHost.load(System::nanoTime),
                         System::nanoTime, () -> OptionalLong.of(System.currentTimeMillis() * 1000), random, _ -> 0,
                         new Timeouts(Duration.ofSeconds(30)), () -> 700, () -> false,
                         () -> Condition.WELL, new Activity(System::nanoTime), failure::complete));

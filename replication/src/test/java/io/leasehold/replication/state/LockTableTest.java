@@ -24,7 +24,7 @@ final class LockTableTest {
     private static final UUID FIRST = new UUID(1, 2);
     private static final UUID SECOND = new UUID(3, 4);
 
-    private Machine machine = new Machine(new Catalogue());
+    private Machine machine = new Machine(new Catalogue(), Payers.unlimited());
     private long index;
     private long wallMicros = 1;
 
@@ -34,7 +34,7 @@ final class LockTableTest {
         Answer answer = machine.apply(entry, ++index).getFirst();
         List<byte[]> records = new ArrayList<>();
         machine.capture().writeTo(records::add);
-        machine = new Machine(new Catalogue());
+        machine = new Machine(new Catalogue(), Payers.unlimited());
         machine.load(records.iterator()::next);
         return answer;
     }

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 
 /// What a catalogue does with the ids of terms. Each entry goes through its bytes, and each state through a snapshot.
 final class LogHistoryTest {
-    private Machine machine = new Machine(new Catalogue());
+    private Machine machine = new Machine(new Catalogue(), Payers.unlimited());
     private long index;
 
     @BeforeEach
@@ -42,7 +42,7 @@ final class LogHistoryTest {
     }
 
     private void load(List<byte[]> records, long lastIndex) {
-        machine = new Machine(new Catalogue());
+        machine = new Machine(new Catalogue(), Payers.unlimited());
         machine.load(records.iterator()::next);
         index = lastIndex;
     }

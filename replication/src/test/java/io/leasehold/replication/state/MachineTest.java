@@ -44,9 +44,10 @@ final class MachineTest {
     private static final UUID LANE = new UUID(1, 2);
 
     private final Leasehold client = Leasehold.embedded();
-    private final Tables tables = new Tables(client.session(), SystemSources.PACING, new Random(RunSeed.value()), _ -> { });
+    private final Tables tables =
+            new Tables(client.session(), Payers.unlimited(), SystemSources.PACING, new Random(RunSeed.value()), _ -> { });
     private final ObjectHost host = ObjectHost.load(System::nanoTime);
-    private Machine machine = new Machine(new Structures(tables, host));
+    private Machine machine = new Machine(new Structures(tables, host), tables.payer());
     private long index;
     private long timeMicros = 1;
 
@@ -76,6 +77,75 @@ final class MachineTest {
         return apply(room, new Entry.Run(Command.repeatable(MAP, new Operation.Edits(List.of(edit)))));
     }
 
+    private static Entry.Run put(int lane, long sequence, int key, byte[] value) {
+        Edit edit = new Edit(Ints.toByteArray(key), Edit.Condition.ALWAYS, Edit.NOTHING, Edit.Action.WRITE, value, 0, true);
+        return new Entry.Run(new Command(new UUID(7, lane), sequence, 1, MAP, new Operation.Edits(List.of(edit))));
+    }
+
+    @Test
+    void aReplicaThatHasDroppedLongAnswersRunsNoRetry_andForgetsTheSameLanes() {
+        Machine small = new Machine(new Structures(tables, host), Payers.ofHeap(16 << 20));
+        small.apply(new Entry(1, 1, ROOM, List.of(new Entry.Attach(MAP, new Spec(Spec.Kind.MAP, "map", List.of(), 0, 0), 1))), 1);
+        for (int lane = 0; lane < 110; lane++) {
+            Entry entry = new Entry(1, 1, ROOM, List.of(put(lane, 1, 0, new byte[1_000_000])));
+            small.apply(entry, ++index);
+            machine.apply(entry, index);
+        }
+        Deque<byte[]> records = new ArrayDeque<>();
+        small.capture().writeTo(records::add);
+        small.destroy();
+        Machine restarted = new Machine(new Structures(tables, host), Payers.unlimited());
+        restarted.load(records::remove);
+
+        Entry retry = new Entry(1, 1, ROOM, List.of(put(50, 1, 0, new byte[1])));
+        assertThat(machine.apply(retry, ++index).getFirst()).isInstanceOf(Answer.Edited.class);
+        assertThat(restarted.apply(retry, index).getFirst()).isEqualTo(new Answer.Forgotten());
+        for (int lane = 0; lane < 20; lane++) {
+            Entry next = new Entry(1, 1, ROOM, List.of(put(lane, 2, 1, new byte[1])));
+            assertThat(restarted.apply(next, ++index).getFirst()).as("lane %d", lane)
+                    .hasSameClassAs(machine.apply(next, index).getFirst());
+        }
+        Entry read = new Entry(1, 1, ROOM, List.of(put(60, 2, 0, new byte[1])));
+        assertThat(((Answer.Edited) restarted.apply(read, ++index).getFirst()).outcomes().getFirst().value()).hasSize(1_000_000);
+        restarted.destroy();
+    }
+
+    @Test
+    void anEntryDefersTheCommandsBehindManyLongAnswers_unlessAReplicaMayBeOfAnEarlierRelease() {
+        for (boolean isCurrent : List.of(false, true)) {
+            int first = isCurrent ? 100 : 0;
+            if (isCurrent) {
+                apply(ROOM, new Entry.Term(5));
+            }
+            IntStream.range(0, 12).forEach(key -> edit(ROOM, key, Edit.Action.WRITE, new byte[1 << 20]));
+            List<Entry.Item> shortPuts = IntStream.range(0, 12).<Entry.Item>mapToObj(key -> put(first + key, 1, key, new byte[1])).toList();
+            List<Answer> answers = machine.apply(new Entry(1, 1, ROOM, shortPuts), ++index);
+            assertThat(answers).filteredOn(Machine.DEFERRED::equals).hasSize(isCurrent ? 4 : 0);
+            assertThat(((Answer.Edited) apply(ROOM, shortPuts.getLast())).outcomes().getFirst().value()).hasSize(1 << 20);
+        }
+    }
+
+    @Test
+    void aFullNodeForgetsSpareLanesEarly() {
+        apply(ROOM, new Entry.Term(5));
+        IntStream.range(0, 100).forEach(lane -> apply(ROOM, put(lane, 1, 0, new byte[1])));
+        timeMicros += Duration.ofSeconds(20).toNanos() / 1000;
+        assertThat(apply(ROOM, put(0, 1, 0, new byte[1]))).isInstanceOf(Answer.Edited.class);
+        assertThat(machine.hasSpareLanes()).isTrue();
+        timeMicros += 1_000_000;
+        assertThat(apply(0, put(0, 1, 0, new byte[1]))).isEqualTo(new Answer.Forgotten());
+        assertThat(apply(0, put(99, 1, 0, new byte[1]))).isInstanceOf(Answer.Edited.class);
+        assertThat(machine.hasSpareLanes()).isFalse();
+    }
+
+    @Test
+    void aTimeToLiveNeedsRoom_alsoForAKeyThatExists() {
+        apply(ROOM, new Entry.Term(5));
+        edit(ROOM, 1, Edit.Action.WRITE, new byte[1]);
+        Edit expiring = new Edit(Ints.toByteArray(1), Edit.Condition.ALWAYS, Edit.NOTHING, Edit.Action.WRITE, new byte[1], 1000, false);
+        assertThat(apply(0, new Entry.Run(Command.repeatable(MAP, new Operation.Edits(List.of(expiring)))))).isEqualTo(new Answer.Full());
+    }
+
     private Map<Integer, Integer> entries(int keys) {
         Map<Integer, Integer> found = new HashMap<>();
         for (int key = 0; key < keys; key++) {
@@ -95,7 +165,7 @@ final class MachineTest {
             meanwhile.run();
         });
         machine.destroy();
-        machine = new Machine(new Structures(tables, host));
+        machine = new Machine(new Structures(tables, host), tables.payer());
         machine.load(records::remove);
         assertThat(records).isEmpty();
     }

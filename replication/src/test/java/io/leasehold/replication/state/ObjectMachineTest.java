@@ -53,7 +53,8 @@ final class ObjectMachineTest {
 
     @AutoClose
     private static final Leasehold CLIENT = Leasehold.embedded();
-    private final Tables tables = new Tables(CLIENT.session(), SystemSources.PACING, new Random(RunSeed.value()), _ -> { });
+    private final Tables tables =
+            new Tables(CLIENT.session(), Payers.unlimited(), SystemSources.PACING, new Random(RunSeed.value()), _ -> { });
     private final AtomicLong nanos = new AtomicLong();
     private long changeNanos = 1_000_000;
     private Machine machine = machine(Duration.ofMinutes(1), LEDGER);
@@ -62,8 +63,8 @@ final class ObjectMachineTest {
     private long lanes;
 
     private Machine machine(Duration stallMax, ObjectType<?, ?, ?>... types) {
-        return new Machine(new Structures(tables, new ObjectHost(List.of(types), 4, stallMax, Long.MAX_VALUE,
-                () -> nanos.addAndGet(changeNanos))));
+        return new Machine(new Structures(tables, new ObjectHost(List.of(types), 4, stallMax,
+                () -> nanos.addAndGet(changeNanos))), tables.payer());
     }
 
     @BeforeEach

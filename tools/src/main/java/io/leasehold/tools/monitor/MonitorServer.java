@@ -13,6 +13,7 @@ import io.leasehold.lease.NodeMonitor;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.NodeSettings;
 import io.leasehold.lease.SessionOptions;
+import io.leasehold.lease.internal.ledger.HeapReport;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.Members;
 import io.micrometer.core.instrument.FunctionCounter;
@@ -35,6 +36,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.ToDoubleFunction;
 import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// Serves `/metrics`, `/health` and the status page of one node. It changes nothing, and asks nobody who they are.
@@ -50,6 +52,7 @@ public final class MonitorServer implements NodeMonitor {
     private final HttpServer server;
     private final NodeView view;
     private final StructureMeters structures;
+    private final MultiGauge heapUse;
     /// Keeps its value while the node does not respond.
     private final AtomicLong calls = new AtomicLong();
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
@@ -87,6 +90,8 @@ public final class MonitorServer implements NodeMonitor {
         this.server = server;
         this.view = view;
         structures = new StructureMeters(registry, view.node().number());
+        heapUse = MultiGauge.builder("leasehold.node.java.heap.used.bytes").description("what clients take of the Java heap")
+                .tag("node", String.valueOf(view.node().number())).register(registry);
     }
 
     private MonitorServer start() {
@@ -102,6 +107,8 @@ public final class MonitorServer implements NodeMonitor {
                 .tags(tags).register(registry);
         FunctionCounter.builder("leasehold.node.calls", calls, AtomicLong::get).description("calls served for clients").tags(tags)
                 .register(registry);
+        Gauge.builder("leasehold.node.java.heap.room.bytes", view.node().ledger().budget()::storedRoom)
+                .description("how much more clients may store on the Java heap").tags(tags).register(registry);
         if (view.isDurable()) {
             healthGauge("sync.seconds", "how long the last sync took, or the current one has", health -> health.syncTime().toNanos() / 1e9);
             healthGauge("unapplied.entries", "committed entries that the replicas have yet to apply", Members.Health::unappliedEntries);
@@ -137,6 +144,10 @@ public final class MonitorServer implements NodeMonitor {
                 replica -> MultiGauge.Row.of(Tags.of("group", String.valueOf(replica.group())), value.applyAsLong(replica))).toList(),
                         true));
         structures.show(view.caches().items(), view.workQueues().items());
+        heapUse.register(view.heap().items().stream().collect(Collectors.groupingBy(
+                        item -> Tags.of("purpose", item.purpose(), "principal", item.principal()),
+                        Collectors.summingLong(HeapReport.Item::bytes)))
+                .entrySet().stream().<MultiGauge.Row<?>>map(sum -> MultiGauge.Row.of(sum.getKey(), sum.getValue())).toList(), true);
         view.clients().items().forEach(clients -> calls.set(clients.calls()));
         return registry.scrape();
     }

@@ -6,6 +6,7 @@ import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NodeReport;
+import io.leasehold.lease.internal.ledger.HeapReport;
 import io.leasehold.lease.internal.names.Clients;
 import io.leasehold.rdma.Tls;
 import io.leasehold.structures.CacheStats;
@@ -153,6 +154,10 @@ final class NodeView implements AutoCloseable {
 
     Result<Clients> clients() {
         return clients.get();
+    }
+
+    HeapReport heap() {
+        return node.ledger().report();
     }
 
     private Result<Clients> askClients() {

@@ -6,6 +6,7 @@ import com.google.common.base.Joiner;
 import com.google.common.collect.Streams;
 import com.google.common.math.LongMath;
 import io.leasehold.lease.NodeReport;
+import io.leasehold.lease.internal.ledger.HeapReport;
 import io.leasehold.lease.internal.names.Clients;
 import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.structures.Members;
@@ -31,6 +32,8 @@ import java.util.stream.Stream;
 
 /// What the status page of a node says.
 final class StatusPage {
+    private static final int HEAP_ITEMS_MAX = 24;
+
     private final Html html;
     private final Result<Member> members;
     private final Map<Integer, Members.Health> healths;
@@ -56,6 +59,7 @@ final class StatusPage {
             page.groups();
         }
         page.structures(view.structures());
+        page.heap(view.heap());
         page.clients(view.clients());
         return page.html.finish();
     }
@@ -156,6 +160,14 @@ final class StatusPage {
         }
         return !size.containsKey("ready") ? "" : String.format(Locale.ROOT, "%,d ready, %,d delayed, %,d in flight, %,d dead",
                 size.get("ready"), size.get("delayed"), size.get("inFlight"), size.get("deadLetters"));
+    }
+
+    private void heap(HeapReport report) {
+        html.table("Java heap", "", List.of("Purpose", "Principal", "Structure", "Memory"), report.items().stream().limit(HEAP_ITEMS_MAX)
+                .map(item -> List.of(item.purpose(), item.principal(), item.structure(), Quantity.bytes(item.bytes()))));
+        html.paragraph("note", "The heap has " + Quantity.bytes(report.heapBytes()) + ". Clients take "
+                + Quantity.bytes(report.usedBytes()) + " of it, and may store " + Quantity.bytes(Math.max(0, report.roomBytes()))
+                + " more.");
     }
 
     private void clients(Result<Clients> clients) {

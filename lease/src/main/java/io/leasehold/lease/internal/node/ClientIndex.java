@@ -1,19 +1,24 @@
 package io.leasehold.lease.internal.node;
 
 import io.leasehold.lease.AccessPolicy;
+import io.leasehold.lease.internal.ledger.HeapReport;
+import io.leasehold.lease.internal.ledger.Ledger;
 import io.leasehold.lease.internal.names.Clients;
 import io.leasehold.lease.internal.names.ReservedNames;
 import io.leasehold.lease.internal.node.grant.NodeSession;
 import io.leasehold.lease.internal.node.grant.Permissions;
 import io.leasehold.lease.internal.protocol.ClientsCodec;
+import io.leasehold.lease.internal.protocol.HeapReportCodec;
 import io.leasehold.lease.internal.protocol.RefusedException;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.LongSupplier;
 
-/// Numbers the sessions of clients, so that an operator can list them page by page. Only the control thread uses it.
+/// Numbers the sessions of clients, so that an operator can list them and what they take, page by page. Only
+/// the control thread uses it.
 final class ClientIndex {
     private final Permissions permissions;
+    private final Ledger ledger;
     private final LongSupplier clock;
     private final Map<NodeSession, Arrival> arrivals = new LinkedHashMap<>();
     private long lastNumber;
@@ -22,7 +27,8 @@ final class ClientIndex {
     private record Arrival(NodeSession session, long number, long nanos) {
     }
 
-    ClientIndex(Permissions permissions, LongSupplier clock) {
+    ClientIndex(Permissions permissions, Ledger ledger, LongSupplier clock) {
+        this.ledger = ledger;
         this.permissions = permissions;
         this.clock = clock;
     }
@@ -37,6 +43,13 @@ final class ClientIndex {
         if (arrivals.remove(session) != null) {
             callsOfEnded += session.calls.sum();
         }
+    }
+
+    /// The report names principals, and so needs the same right as [#page].
+    HeapReport heapUse(NodeSession asker, int skipped) throws RefusedException {
+        permissions.checkMayChange(asker, ReservedNames.CLIENTS.kind(), ReservedNames.CLIENTS.name());
+        HeapReport all = ledger.report();
+        return all.withItems(all.items().stream().skip(Math.max(0, skipped)).limit(HeapReportCodec.ITEMS_MAX).toList());
     }
 
     /// At a node that does not authenticate, knowing a principal is enough to act as it. So only an administrator may ask.

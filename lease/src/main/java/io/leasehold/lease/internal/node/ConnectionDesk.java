@@ -11,6 +11,7 @@ import io.leasehold.lease.internal.node.grant.NodeSession;
 import io.leasehold.lease.internal.node.stream.NodeStreams;
 import io.leasehold.lease.internal.protocol.ConnectionHello;
 import io.leasehold.lease.internal.protocol.MalformedMessageException;
+import io.leasehold.lease.internal.settings.Headroom;
 import io.leasehold.lease.internal.time.TimingWheel;
 import io.leasehold.lease.internal.time.TimingWheel.Timer;
 import io.leasehold.rdma.ConnectionRequest;
@@ -27,6 +28,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -54,17 +56,20 @@ final class ConnectionDesk {
     private final Servers servers;
     private final RequestDesk requests;
     private final NodeCalls calls;
+    private final Headroom headroom;
     private final TimingWheel<Runnable> wheel;
     private final LongSupplier clock;
     private final Closer closer;
     private final AtomicLong serials = new AtomicLong();
+    /// Refused clients come again, so only the first is worth a warning.
+    private final AtomicBoolean wasShort = new AtomicBoolean();
     private final Map<ControlConnection, Server> connections = new LinkedHashMap<>();
     private final Map<ControlConnection, Timer<Runnable>> timers = new HashMap<>();
     private int closing;
     private boolean closed;
 
     ConnectionDesk(NodeFabric fabric, ControlLoop loop, SessionTable sessions, Servers servers, RequestDesk requests, NodeCalls calls,
-            TimingWheel<Runnable> wheel, LongSupplier clock, Closer closer) {
+            Headroom headroom, TimingWheel<Runnable> wheel, LongSupplier clock, Closer closer) {
         this.closer = closer;
         this.fabric = fabric;
         this.loop = loop;
@@ -72,6 +77,7 @@ final class ConnectionDesk {
         this.servers = servers;
         this.requests = requests;
         this.calls = calls;
+        this.headroom = headroom;
         this.wheel = wheel;
         this.clock = clock;
     }
@@ -82,6 +88,12 @@ final class ConnectionDesk {
     void onRequest(ConnectionRequest request) {
         try {
             ConnectionHello hello = ConnectionHello.decode(request.privateData());
+            String shortage = shortage(hello);
+            if (shortage != null) {
+                LOG.log(wasShort.getAndSet(true) ? Level.DEBUG : Level.WARNING, shortage);
+                reject(request, shortage);
+                return;
+            }
             switch (hello.role()) {
                 case CONTROL -> connectControl(request, hello);
                 case DATA -> connectData(request, hello);
@@ -93,6 +105,14 @@ final class ConnectionDesk {
         } catch (RdmaException e) {
             reject(request, "the node has no room for another queue pair: " + e.getMessage());
         }
+    }
+
+    private @Nullable String shortage(ConnectionHello hello) {
+        String refusal = headroom.refusalOfSession();
+        if (refusal == null) {
+            return null;
+        }
+        return decide(() -> sessions.find(hello.session()) == null ? refusal : null) != null ? refusal : headroom.refusalOfConnection();
     }
 
     private void connectControl(ConnectionRequest request, ConnectionHello hello) {

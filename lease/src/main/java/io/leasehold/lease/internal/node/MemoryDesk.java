@@ -12,6 +12,7 @@ import io.leasehold.lease.internal.node.grant.Permissions;
 import io.leasehold.lease.internal.node.memory.Account;
 import io.leasehold.lease.internal.node.memory.Allocation;
 import io.leasehold.lease.internal.node.memory.Allocation.Use;
+import io.leasehold.lease.internal.node.memory.CacheMemory;
 import io.leasehold.lease.internal.node.memory.Claim;
 import io.leasehold.lease.internal.node.memory.EndedLease;
 import io.leasehold.lease.internal.node.memory.FreeRanges.Span;
@@ -67,6 +68,7 @@ public final class MemoryDesk implements Tenants.Heaps {
     private final Permissions permissions;
     private final Consumer<Allocation> evict;
     private final Shortage shortage;
+    private final CacheMemory caches;
     private final HeapUpkeep upkeep;
     private final MemoryWaits waits;
     private final SessionAllocations sessionAllocations;
@@ -93,6 +95,7 @@ public final class MemoryDesk implements Tenants.Heaps {
         permissions = new Permissions(options.policy());
         this.evict = evict;
         shortage = new Shortage(heaps.values(), letExpire, clock);
+        caches = new CacheMemory(memory, letExpire, clock);
         upkeep = new HeapUpkeep(heaps, shortage, clock, memory.bytes());
         catalogue = new CatalogueEntries(memory);
         index = new NameIndex(permissions);
@@ -113,6 +116,11 @@ public final class MemoryDesk implements Tenants.Heaps {
     /// Has `action` see the named memory that a client after 0.1.0 opens, and whether it is new.
     void onIdentify(BiConsumer<Allocation, Boolean> action) {
         onIdentify = action;
+    }
+
+    @Override
+    public CacheMemory caches() {
+        return caches;
     }
 
     HeapUpkeep upkeep() {
@@ -284,7 +292,15 @@ public final class MemoryDesk implements Tenants.Heaps {
         return new RefusedException(Reason.NO_SUCH_NAME, "there is no " + what + " '" + name + "'");
     }
 
+    static void checkBookkeeping(Account account) throws RefusedException {
+        if (!account.hasBookkeepingRoom()) {
+            throw new RefusedException(Reason.OUT_OF_MEMORY, "the node's Java heap has no room for another name or allocation; remove"
+                    + " data, or start it with more --memory or -Xmx");
+        }
+    }
+
     private void checkMayAddName(Account account) throws RefusedException {
+        checkBookkeeping(account);
         if (!account.mayAddName(memory.bytes(), NAMES_MAX)) {
             throw new RefusedException(Reason.OUT_OF_MEMORY, account.describe() + ", which allows no more names");
         }
@@ -377,11 +393,17 @@ public final class MemoryDesk implements Tenants.Heaps {
     @Override
     public List<Span> extentsAtHand(NodeSession session, NodeHeap heap, HeapKind kind, long minBytes, long preferredBytes) {
         AllocateExtent request = new AllocateExtent(heap.id(), kind, minBytes, preferredBytes);
-        waits.makeRoom(session, request);
-        if (waits.mustWait(request)) {
-            return List.of();
-        }
-        List<Span> extents = heap.allocateSeveral(kind, minBytes, preferredBytes);
+        List<Span> extents = caches.limited(heap, kind, minBytes, () -> {
+            waits.makeRoom(session, request);
+            return waits.mustWait(request) ? List.of() : heap.allocateSeveral(kind, minBytes, preferredBytes);
+        });
+        callTargets.update(heap.id());
+        return extents;
+    }
+
+    @Override
+    public List<Span> extentForChore(NodeHeap heap, HeapKind kind, long minBytes) {
+        List<Span> extents = heap.allocateSparingly(kind, minBytes);
         callTargets.update(heap.id());
         return extents;
     }
@@ -510,6 +532,7 @@ public final class MemoryDesk implements Tenants.Heaps {
                 release(chunk);
             }
         }
+        caches.makeWay();
     }
 
     /// Whether something waits to be reclaimed, freed or zeroed.

@@ -60,6 +60,7 @@ final class MemoryWaits {
                 lacking.stopDrainingFor(extent.kind(), extent.minBytes());
             }
             shortage.lacks(lacking == null ? 0 : lacking.id());
+            desk.caches().need(lacking, desk.bytesWanted(request));
         }
         if (!(request instanceof AllocateExtent(long id, HeapKind kind, long minBytes, long preferredBytes)) || minBytes > memory.bytes()) {
             return;
@@ -91,7 +92,7 @@ final class MemoryWaits {
     /// Whether memory is about to become free: in `heap` by leases that end, or in the node by chunks that heaps give back.
     private boolean expectsMore(@Nullable NodeHeap heap) {
         return (heap != null && heap.expectsMore()) || memory.hasOffers() || shortage.expectsChunks()
-                || desk.upkeep().expectsMemory(heap);
+                || desk.caches().expectsChunks() || desk.upkeep().expectsMemory(heap);
     }
 
     /// What was free when a request came, but neither reclaimed nor zeroed: it waits for that, and for nothing that comes after but what

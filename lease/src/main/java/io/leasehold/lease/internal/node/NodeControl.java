@@ -5,6 +5,7 @@ import io.leasehold.lease.NodeCounts;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.NodeReport;
 import io.leasehold.lease.call.CallProvider;
+import io.leasehold.lease.internal.ledger.Ledger;
 import io.leasehold.lease.internal.names.Listing;
 import io.leasehold.lease.internal.node.call.CallTargets;
 import io.leasehold.lease.internal.node.call.NodeCalls;
@@ -20,8 +21,10 @@ import io.leasehold.lease.internal.node.memory.PoolSize;
 import io.leasehold.lease.internal.protocol.ControlMessage.Failed;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
 import io.leasehold.lease.internal.protocol.ControlMessage.Standing;
+import io.leasehold.lease.internal.settings.Headroom;
 import io.leasehold.lease.internal.time.TimingWheel;
 import io.leasehold.rdma.ConnectionRequest;
+import io.leasehold.rdma.internal.shared.ProcessLimits;
 import java.lang.System.Logger.Level;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -62,13 +65,15 @@ public final class NodeControl implements ControlLoop.Turns {
     private final Permissions permissions;
     private long reviewedNanos;
     private final Closer closer = new Closer();
+    private final Ledger ledger;
     /// When the next step of tidying is due, if nothing happens before.
     private long tidyNanos = Long.MAX_VALUE;
     private final List<Runnable> due = new ArrayList<>();
 
     /// @param chance unknown to clients
     public NodeControl(NodeOptions options, List<PoolSize> pools, NodeRoster.Self self, RandomGenerator chance, NodeFabric fabric,
-            InstantSource wallClock, @Nullable CallProvider replication) {
+            Ledger ledger, InstantSource wallClock, @Nullable CallProvider replication) {
+        this.ledger = ledger;
         epoch = self.epoch();
         this.fabric = fabric;
         clock = options.clock();
@@ -85,11 +90,12 @@ public final class NodeControl implements ControlLoop.Turns {
         memory.onIdentify(new UnusedLocks(memory, wheel, clock, wallClock)::opened);
         memory.onDestroy(tenants::discard);
         NodeCalls calls = new NodeCalls(options, fabric, replication, tenants, memory::permitCalls, loop::tell, closer);
-        sessions = new SessionTable(options, epoch, fabric, wheel, servers, memory, calls, closer, loop::tell);
+        sessions = new SessionTable(options, epoch, fabric, wheel, servers, memory, calls, ledger, closer, loop::tell);
         reports = new NodeReports(options, epoch, fabric.backing(), sessions, servers, memory);
         requests = new RequestDesk(options, sessions, new LeaseDesk(rules, options.maxTerm().toNanos()), memory, reports,
                 new Seals(memory, sessions, tenants, fabric::atomics, wheel, clock), wallClock, loop::run);
-        connections = new ConnectionDesk(fabric, loop, sessions, servers, requests, calls, wheel, clock, closer);
+        connections = new ConnectionDesk(fabric, loop, sessions, servers, requests, calls, new Headroom(ProcessLimits.OWN), wheel, clock,
+                closer);
     }
 
     private void evict(Allocation space) {
@@ -103,6 +109,10 @@ public final class NodeControl implements ControlLoop.Turns {
     /// What tells this run of the node from any other.
     public long epoch() {
         return epoch;
+    }
+
+    public Ledger ledger() {
+        return ledger;
     }
 
     /// Begins to work.

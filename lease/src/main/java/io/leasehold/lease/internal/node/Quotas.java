@@ -3,6 +3,7 @@ package io.leasehold.lease.internal.node;
 import com.google.common.collect.MapMaker;
 import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.Quota;
+import io.leasehold.lease.internal.ledger.Ledger;
 import io.leasehold.lease.internal.node.grant.NodeSession;
 import io.leasehold.lease.internal.node.memory.Account;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
@@ -18,16 +19,19 @@ final class Quotas {
     private static final int SPARE_CONNECTIONS = 4;
 
     private final AccessPolicy policy;
+    private final Ledger ledger;
     /// An account lives as long as a session or an allocation of its principal.
     private final Map<String, Account> accounts = new MapMaker().weakValues().makeMap();
 
-    Quotas(AccessPolicy policy) {
+    Quotas(AccessPolicy policy, Ledger ledger) {
         this.policy = policy;
+        this.ledger = ledger;
     }
 
     Account accountOf(String principal) throws RefusedException {
         try {
-            return accounts.computeIfAbsent(principal, _ -> new Account(principal, Objects.requireNonNull(policy.quota(principal))));
+            return accounts.computeIfAbsent(principal,
+                    _ -> new Account(principal, Objects.requireNonNull(policy.quota(principal)), ledger));
         } catch (RuntimeException | Error e) {
             LOG.log(System.Logger.Level.WARNING, "the access policy failed; the session is refused", e);
             throw new RefusedException(Reason.NOT_PERMITTED, "the node's policy has no quota for '" + principal + "'");

@@ -31,6 +31,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Forward;
 import io.leasehold.lease.internal.protocol.ControlMessage.Free;
 import io.leasehold.lease.internal.protocol.ControlMessage.FreeNamed;
 import io.leasehold.lease.internal.protocol.ControlMessage.Goodbye;
+import io.leasehold.lease.internal.protocol.ControlMessage.HeapUse;
 import io.leasehold.lease.internal.protocol.ControlMessage.Hello;
 import io.leasehold.lease.internal.protocol.ControlMessage.Identify;
 import io.leasehold.lease.internal.protocol.ControlMessage.ListClients;
@@ -40,6 +41,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.MoreKeys;
 import io.leasehold.lease.internal.protocol.ControlMessage.OpenHeap;
 import io.leasehold.lease.internal.protocol.ControlMessage.OpenNamed;
 import io.leasehold.lease.internal.protocol.ControlMessage.PollNotices;
+import io.leasehold.lease.internal.protocol.ControlMessage.ReadHeapUse;
 import io.leasehold.lease.internal.protocol.ControlMessage.ReadRoster;
 import io.leasehold.lease.internal.protocol.ControlMessage.ReadStanding;
 import io.leasehold.lease.internal.protocol.ControlMessage.ReadWallClock;
@@ -136,7 +138,7 @@ final class RequestDesk {
                 connection.send(requestId, memory.upkeep().notices(session, new BeatReply(clientNanos, arrivedNanos, clock.getAsLong())));
                 connection.flush();
             }
-            case MoreKeys _, ReadRoster _, ReadStanding _, ListClients _, ReadWallClock _ ->
+            case MoreKeys _, ReadRoster _, ReadStanding _, ListClients _, ReadWallClock _, ReadHeapUse _ ->
                 connection.send(requestId, answer(session, request));
             default -> {
                 if (connection.isNew(session, requestId)) {
@@ -262,6 +264,7 @@ final class RequestDesk {
                 case EndSweep end -> memory.upkeep().endSweep(session, memory.heap(session, end.heap()), end);
                 case ListNames(long after) -> memory.index().page(session, after);
                 case ListClients(long after) -> new ClientPage(sessions.clients().page(session, after));
+                case ReadHeapUse(int skipped) -> new HeapUse(sessions.clients().heapUse(session, skipped));
                 case ReadWallClock _ -> new WallClock(wallClock.millis());
                 case ReadRoster(int from) -> memory.roster().page(from);
                 case WriteRoster write -> memory.roster().write(session, write.listings());

@@ -62,6 +62,7 @@ final class SessionAllocations {
             throw new RefusedException(Reason.OUT_OF_MEMORY, "the session has " + NodeSession.ALLOCATIONS_MAX
                     + " allocations; allocate larger ones and divide them");
         }
+        MemoryDesk.checkBookkeeping(session.account);
         Use use = new Use.OfSession(session.id);
         return hint.isEmpty() ? desk.take(bytes, use, session.account) : takeBlock(hint, bytes, use, session.account);
     }

@@ -1,6 +1,7 @@
 package io.leasehold.lease.internal.node;
 
 import io.leasehold.lease.NodeOptions;
+import io.leasehold.lease.internal.ledger.Ledger;
 import io.leasehold.lease.internal.node.call.NodeCalls;
 import io.leasehold.lease.internal.node.fabric.Closer;
 import io.leasehold.lease.internal.node.fabric.DataDomain;
@@ -27,6 +28,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.MoreKeys;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
 import io.leasehold.lease.internal.protocol.ControlMessage.Welcome;
 import io.leasehold.lease.internal.protocol.RefusedException;
+import io.leasehold.lease.internal.settings.NodeSize;
 import io.leasehold.lease.internal.time.SystemClock;
 import io.leasehold.lease.internal.time.TimingWheel;
 import io.leasehold.rdma.RdmaException;
@@ -77,7 +79,7 @@ final class SessionTable {
     /// @param epoch a number that no other run of this node has; not 0
     /// @param whenClosed has a task run on the control thread, from any other
     SessionTable(NodeOptions options, long epoch, NodeFabric fabric, TimingWheel<Runnable> wheel, Servers servers,
-            MemoryDesk memory, NodeCalls calls, Closer closer, Consumer<Runnable> whenClosed) {
+            MemoryDesk memory, NodeCalls calls, Ledger ledger, Closer closer, Consumer<Runnable> whenClosed) {
         this.options = options;
         this.epoch = epoch;
         this.fabric = fabric;
@@ -85,12 +87,12 @@ final class SessionTable {
         this.servers = servers;
         this.memory = memory;
         this.calls = calls;
-        clients = new ClientIndex(new Permissions(options.policy()), options.clock());
+        clients = new ClientIndex(new Permissions(options.policy()), ledger, options.clock());
         streams = new NodeStreams(options.node());
         leftovers = new Leftovers(wheel, options.clock());
         this.closer = closer;
         this.whenClosed = whenClosed;
-        quotas = new Quotas(options.policy());
+        quotas = new Quotas(options.policy(), ledger);
         clock = options.clock();
         lookedNanos = clock.getAsLong();
     }
@@ -175,6 +177,9 @@ final class SessionTable {
         } else if (clientCount() == options.maxSessions()) {
             throw new RefusedException(Reason.OUT_OF_SESSIONS,
                     "all " + options.maxSessions() + " sessions of the node are in use; raise maxSessions of its NodeOptions");
+        } else if (clientCount() >= NodeSize.sessionsFitting(account.payer().budget())) {
+            throw new RefusedException(Reason.OUT_OF_SESSIONS, "the node's Java heap has no room for more than " + clientCount()
+                    + " sessions; start it with more --memory or -Xmx");
         }
         WordRow row;
         try {
@@ -190,6 +195,7 @@ final class SessionTable {
             throw new RefusedException(Reason.OUT_OF_SESSIONS, "no protection for another session: " + e.getMessage());
         }
         sessions.put(session.id, session);
+        account.sessions().add(NodeSize.SESSION_HEAP_BYTES);
         servers.add(session);
         calls.tenants().begin(session);
         if (client != null) {
@@ -441,6 +447,7 @@ final class SessionTable {
         wheel.cancel(session.term);
         activating.remove(session);
         sessions.remove(session.id);
+        session.account.sessions().add(-NodeSize.SESSION_HEAP_BYTES);
         clients.remove(session);
         servers.remove(session);
         calls.delegations().ended(session);

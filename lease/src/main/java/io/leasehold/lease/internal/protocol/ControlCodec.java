@@ -38,6 +38,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Goodbye;
 import io.leasehold.lease.internal.protocol.ControlMessage.Granted;
 import io.leasehold.lease.internal.protocol.ControlMessage.GrantedAll;
 import io.leasehold.lease.internal.protocol.ControlMessage.Heap;
+import io.leasehold.lease.internal.protocol.ControlMessage.HeapUse;
 import io.leasehold.lease.internal.protocol.ControlMessage.Hello;
 import io.leasehold.lease.internal.protocol.ControlMessage.Identified;
 import io.leasehold.lease.internal.protocol.ControlMessage.Identify;
@@ -55,6 +56,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.OpenNamed;
 import io.leasehold.lease.internal.protocol.ControlMessage.OtherGrant;
 import io.leasehold.lease.internal.protocol.ControlMessage.PollNotices;
 import io.leasehold.lease.internal.protocol.ControlMessage.Range;
+import io.leasehold.lease.internal.protocol.ControlMessage.ReadHeapUse;
 import io.leasehold.lease.internal.protocol.ControlMessage.ReadRoster;
 import io.leasehold.lease.internal.protocol.ControlMessage.ReadStanding;
 import io.leasehold.lease.internal.protocol.ControlMessage.ReadWallClock;
@@ -124,7 +126,7 @@ import java.util.UUID;
 /// | 19 | AcquireAll | 147 | ClientPage |
 /// | 20 | AcquireIn | 148 | WallClock |
 /// | 21 | Identify | 149 | Standing |
-/// | 22 | ReplaceNamed | | |
+/// | 22 | ReplaceNamed | 150 | HeapUse |
 /// | 23 | DestroyHeapById | | |
 /// | 24 | PollNotices | | |
 /// | 25 | AddWriter | | |
@@ -151,6 +153,7 @@ import java.util.UUID;
 /// | 46 | ReadStanding | | |
 /// | 47 | Enrol | | |
 /// | 48 | Relist | | |
+/// | 49 | ReadHeapUse | | |
 ///
 /// A node drops the connection at an unknown opcode, so a client sends requests from 20 on only if the node offers their [Feature].
 public final class ControlCodec {
@@ -280,6 +283,7 @@ public final class ControlCodec {
             case ListNames _ -> Opcode.LIST_NAMES;
             case ListClients _ -> Opcode.LIST_CLIENTS;
             case ReadWallClock _ -> Opcode.READ_WALL_CLOCK;
+            case ReadHeapUse _ -> Opcode.READ_HEAP_USE;
             case AllocatePooled _ -> Opcode.ALLOCATE_POOLED;
             case AllocateLeased _ -> Opcode.ALLOCATE_LEASED;
             case Upgrade _ -> Opcode.UPGRADE;
@@ -318,6 +322,7 @@ public final class ControlCodec {
             case Names _ -> Opcode.NAMES;
             case ClientPage _ -> Opcode.CLIENT_PAGE;
             case WallClock _ -> Opcode.WALL_CLOCK;
+            case HeapUse _ -> Opcode.HEAP_USE;
         };
     }
 
@@ -380,6 +385,7 @@ public final class ControlCodec {
                 writer.u64(heap).u64(seal).u64(table).u64(offset).u64(expected).u64(word);
             case ListNames(long after) -> writer.u64(after);
             case ListClients(long after) -> writer.u64(after);
+            case ReadHeapUse(int skipped) -> writer.u32(skipped);
             case ReadWallClock _ -> { }
             case AllocatePooled(String hint, long bytes) -> writer.text(hint, NAME_BYTES_MAX).u64(bytes);
             case AllocateLeased(String hint, Acquire acquire) -> writeAcquire(acquire, writer.text(hint, NAME_BYTES_MAX));
@@ -464,6 +470,7 @@ public final class ControlCodec {
             case Standing standing -> RosterCodec.write(standing, writer);
             case ClientPage page -> ClientsCodec.write(page.clients(), writer);
             case WallClock(long millis) -> writer.u64(millis);
+            case HeapUse use -> HeapReportCodec.write(use.report(), writer);
             case Count(int count) -> writer.u32(count);
             case Names(List<NameEntry> entries, long next) -> {
                 writer.count(entries.size(), NAMES_MAX, "names");
@@ -539,6 +546,7 @@ public final class ControlCodec {
             case Opcode.LIST_NAMES -> new ListNames(in.u64());
             case Opcode.LIST_CLIENTS -> new ListClients(in.u64());
             case Opcode.READ_WALL_CLOCK -> new ReadWallClock();
+            case Opcode.READ_HEAP_USE -> new ReadHeapUse(in.u32());
             case Opcode.ALLOCATE_POOLED -> new AllocatePooled(in.text(NAME_BYTES_MAX), in.u64());
             case Opcode.ALLOCATE_LEASED -> new AllocateLeased(in.text(NAME_BYTES_MAX), readAcquire(in));
             case Opcode.UPGRADE -> new Upgrade(in.u64(), in.u32(), in.oneOf(LeaseMode.values(), WireCode::of), in.u64(), in.u64());
@@ -604,6 +612,7 @@ public final class ControlCodec {
             case Opcode.STANDING -> RosterCodec.readStanding(in);
             case Opcode.CLIENT_PAGE -> new ClientPage(ClientsCodec.read(in));
             case Opcode.WALL_CLOCK -> new WallClock(in.u64());
+            case Opcode.HEAP_USE -> new HeapUse(HeapReportCodec.read(in));
             case Opcode.COUNT -> new Count(in.u32());
             default -> throw new MalformedMessageException("unknown opcode " + opcode);
         };
@@ -659,6 +668,7 @@ public final class ControlCodec {
         static final int READ_STANDING = 46;
         static final int ENROL = 47;
         static final int RELIST = 48;
+        static final int READ_HEAP_USE = 49;
 
         static final int FIRST_REPLY = 128;
         static final int WELCOME = 129;
@@ -682,6 +692,7 @@ public final class ControlCodec {
         static final int CLIENT_PAGE = 147;
         static final int WALL_CLOCK = 148;
         static final int STANDING = 149;
+        static final int HEAP_USE = 150;
 
         private Opcode() {
         }

@@ -5,6 +5,7 @@ import io.leasehold.lease.LeaseBacking;
 import io.leasehold.lease.LeaseMode;
 import io.leasehold.lease.NameEntry;
 import io.leasehold.lease.NodeReport;
+import io.leasehold.lease.internal.ledger.HeapReport;
 import io.leasehold.lease.internal.names.Clients;
 import io.leasehold.lease.internal.names.Listing;
 import java.util.List;
@@ -284,6 +285,16 @@ public sealed interface ControlMessage {
 
     /// Response to [ListClients]. A page that is not full is the last.
     record ClientPage(Clients clients) implements Reply {
+    }
+
+    /// Asks a node with [Feature#HEAP_USE] what it keeps on its Java heap.
+    ///
+    /// @param skipped how many of the largest items to leave out
+    record ReadHeapUse(int skipped) implements Request {
+    }
+
+    /// Response to [ReadHeapUse]. A page that is not full is the last.
+    record HeapUse(HeapReport report) implements Reply {
     }
 
     /// Asks a node with [Feature#WALL_CLOCK] for the time.

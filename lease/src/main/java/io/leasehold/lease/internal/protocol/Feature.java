@@ -38,7 +38,9 @@ public enum Feature {
     /// The node tells the time of its wall clock.
     WALL_CLOCK(13),
     /// The node states its cluster, also to a client without a session, and decides about changes of its own listing.
-    STANDING(14);
+    STANDING(14),
+    /// The node tells what it keeps on its Java heap.
+    HEAP_USE(15);
 
     private final int bit;
 

@@ -1,11 +1,14 @@
 package io.leasehold.lease.internal.resident;
 
+import io.leasehold.lease.internal.ledger.Payer;
 import java.nio.ByteBuffer;
 
 /// The engine of one heap. The node lets one thread at a time use it and its clients.
 public interface Resident {
     /// Makes the state of one session, on the control thread.
-    Client admit();
+    ///
+    /// @param caller the session's principal
+    Client admit(Payer caller);
 
     /// Whether it has state that the heap lacks, so that the node keeps it after its last client.
     default boolean isStateful() {

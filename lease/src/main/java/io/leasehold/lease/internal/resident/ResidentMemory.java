@@ -1,6 +1,7 @@
 package io.leasehold.lease.internal.resident;
 
 import io.leasehold.lease.HeapKind;
+import io.leasehold.lease.internal.ledger.Payer;
 
 /// The memory of one heap, as its [Resident] sees it while it serves a request.
 ///
@@ -17,6 +18,11 @@ public interface ResidentMemory {
 
     /// The most that the heap could take: the node's memory, or its creator's quota.
     long limitBytes();
+
+    /// Who is charged with what the engine keeps on the Java heap: the heap's creator. Any thread may use it.
+    Payer payer();
+
+    Chores chores();
 
     /// The node's clock.
     long nanos();

@@ -15,6 +15,8 @@ import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.Quota;
 import io.leasehold.lease.RawClient;
 import io.leasehold.lease.WatchedDevice;
+import io.leasehold.lease.internal.ledger.Budget;
+import io.leasehold.lease.internal.ledger.Ledger;
 import io.leasehold.lease.internal.node.call.CallTargets;
 import io.leasehold.lease.internal.node.grant.NodeSession;
 import io.leasehold.lease.internal.node.memory.Account;
@@ -234,7 +236,7 @@ final class NodeFloodTest {
         MemoryDesk desk = new MemoryDesk(OPTIONS, new NodeRoster.Self(0, 1, "", "", null), memory,
                 new CallTargets(MemorySegment.NULL), _ -> { }, _ -> { });
         Use use = new Use.Named(1, "n");
-        Account account = new Account("", Quota.UNLIMITED);
+        Account account = new Account("", Quota.UNLIMITED, new Ledger(new Budget(1L << 40, Runnable::run, () -> 0)));
         List<Allocation> freed = new ArrayList<>();
         for (int i = 0; i < 3; i++) {
             freed.add(memory.allocate(MIB, use, account));

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import io.leasehold.lease.AccessPolicy.Kind;
 import io.leasehold.lease.LeaseMode;
 import io.leasehold.lease.NameEntry;
+import io.leasehold.lease.internal.ledger.HeapReport;
+import io.leasehold.lease.internal.ledger.Purpose;
 import io.leasehold.lease.internal.names.Clients;
 import io.leasehold.lease.internal.names.Listing;
 import io.leasehold.lease.internal.protocol.ControlMessage.Failed;
@@ -21,6 +23,7 @@ import java.nio.ByteOrder;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.UUID;
 import java.util.stream.Stream;
@@ -170,7 +173,7 @@ final class ControlCodecProperties {
         List<Arbitrary<ControlMessage>> all = Stream.of(ControlMessage.Request.class, ControlMessage.Reply.class)
                 .flatMap(kind -> Arrays.stream(kind.getPermittedSubclasses()))
                 .map(type -> records(type).map(ControlMessage.class::cast)).toList();
-        assertThat(all).hasSize(69);
+        assertThat(all).hasSize(71);
         return Arbitraries.integers().between(0, all.size() - 1).flatMap(all::get);
     }
 
@@ -180,6 +183,7 @@ final class ControlCodecProperties {
         List<Arbitrary<Object>> values = Arrays.stream(components)
                 .map(component -> type == Listing.class && component.getName().equals("node")
                         ? Arbitraries.integers().between(0, Listing.NODES_MAX - 1).asGeneric()
+                        : component.getName().equals("purpose") ? purposes().asGeneric()
                         : values(component.getType(), component.getGenericType())).toList();
         return Combinators.combine(values).as(arguments -> {
             try {
@@ -210,14 +214,21 @@ final class ControlCodecProperties {
             return Arbitraries.of(type.getEnumConstants());
         } else if (type.isRecord()) {
             return records(type);
+        } else if (type == Map.class) {
+            return Arbitraries.maps(purposes(), Arbitraries.longs()).ofMaxSize(Purpose.values().length).asGeneric();
         } else if (type == List.class) {
             Class<?> element = (Class<?>) ((ParameterizedType) generic).getActualTypeArguments()[0];
             return (element == Long.class ? values(Long.class, element) : records(element)).list()
                     .ofMaxSize(element == NameEntry.class ? ControlCodec.NAMES_MAX
                             : element == Listing.class ? RosterCodec.LISTINGS_MAX
+                            : element == HeapReport.Item.class ? HeapReportCodec.ITEMS_MAX
                             : element == Clients.Client.class ? ClientsCodec.CLIENTS_MAX : 20).asGeneric();
         }
         throw new AssertionError("no values of " + type);
+    }
+
+    private static Arbitrary<String> purposes() {
+        return Arbitraries.of(Purpose.values()).map(Purpose::label);
     }
 
     private static Arbitrary<String> texts(int codePointsMax) {

@@ -9,6 +9,7 @@ import io.leasehold.lease.LeaseBacking;
 import io.leasehold.lease.LeaseMode;
 import io.leasehold.lease.NameEntry;
 import io.leasehold.lease.NodeReport;
+import io.leasehold.lease.internal.ledger.HeapReport;
 import io.leasehold.lease.internal.names.Clients;
 import io.leasehold.lease.internal.names.Listing;
 import io.leasehold.lease.internal.protocol.ControlMessage.Acquire;
@@ -73,6 +74,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Welcome;
 import java.lang.foreign.MemorySegment;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
@@ -208,6 +210,15 @@ final class RecordedControlProtocolTest {
         assertRecorded(new SweepBegun(1, true, List.of(new Range(2, 3))),
                 "044c8f002b0000000807060504030201010000000000000001010002000000000000000300000000000000");
         assertRecorded(new Count(1), "044c900014000000080706050403020101000000");
+    }
+
+    @Test
+    void theReportOfTheJavaHeapKeepsItsBytes() throws MalformedMessageException {
+        assertRecorded(new ControlMessage.ReadHeapUse(1), "044c310014000000080706050403020101000000");
+        assertRecorded(new ControlMessage.HeapUse(new HeapReport(1, 2, Map.of("a", 3L), List.of(new HeapReport.Item("a", "b", "c", 4)))),
+                "044c9600400000000807060504030201" + "01000000000000000200000000000000" + "01000100610300000000000000"
+                        + "01000100610100620100630400000000000000");
+        assertThat(Feature.decode(new byte[] {0, (byte) 0x80})).containsExactly(Feature.HEAP_USE);
     }
 
     @Test

@@ -179,7 +179,10 @@ public final class Handle<E extends Engine<E>> implements Calls<E> {
             return apply(first, argument, step);
         } catch (LeaseException e) {
             AtomicReference<@Nullable Attachment<E>> used = new AtomicReference<>(first);
-            return Retry.<T>after(e, retry.start(), (failure, deadline) -> retries(failure, deadline, used.getAndSet(null), waits), () -> {
+            Refusals refusals = new Refusals(retry.pacing().clock());
+            return Retry.<T>after(e, retry.start(),
+                    (failure, deadline) -> !refusals.isFinal(failure) && retries(failure, deadline, used.getAndSet(null), waits), () -> {
+                refusals.noteAttempt();
                 Attachment<E> next = enter().noteUse();
                 used.set(next);
                 return apply(next, argument, step);

@@ -13,7 +13,7 @@ public interface Service {
     /// @throws java.nio.BufferUnderflowException if the operations are cut short; then nothing has changed either
     void serve(ByteBuffer operations, boolean mayWrite, GrowingBuffer results);
 
-    /// Whether it has state on the Java heap, which the node then keeps for as long as the structure lives; see [JavaHeapShare].
+    /// Whether it has state on the Java heap, which the node then keeps for as long as the structure lives.
     default boolean isStateful() {
         return false;
     }

@@ -1,36 +1,43 @@
 package io.leasehold.structures.internal.provider;
 
+import io.leasehold.lease.internal.ledger.Budget;
+import io.leasehold.lease.internal.ledger.Charge;
+import io.leasehold.lease.internal.ledger.KeptResponses;
+import io.leasehold.lease.internal.ledger.Payer;
+import io.leasehold.lease.internal.ledger.Purpose;
 import io.leasehold.lease.internal.resident.GrowingBuffer;
 import io.leasehold.structures.internal.handle.StructureCalls;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
-import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /// The last update of each lane of a client's handle, with its response. A lane reuses its array. Not thread-safe.
 final class Lanes {
-    /// While the lanes of all clients keep more than this, the node declines updates.
-    private static final long KEPT_BYTES_MAX = Math.min(64 << 20, Runtime.getRuntime().maxMemory() / 8);
-    /// An array is replaced if it is more than twice as long as its response, and longer than this.
-    private static final int SPARE_BYTES_MAX = 8 << 10;
+    private static final int LANE_BYTES = 64;
     private static final int ROUNDING_BYTES = 64;
+    /// A longer response goes to the [KeptResponses], as does any that is not short while the Java heap is.
+    private static final int REUSED_BYTES_MAX = 5 << 10;
+    private static final int AMPLE_PART = 8;
 
     final long handle;
-    private final AtomicLong keptBytes;
+
+    private final Payer caller;
+    private final Charge charge;
+    private final KeptResponses<Integer> longResponses;
     private @Nullable Lane[] lanes = {};
-    private boolean isClosed;
 
     private static final class Lane {
         long sequence;
         byte[] response = {StructureCalls.IN_DOUBT};
         int length = 1;
-        int countedBytes;
+        boolean hasLongResponse;
     }
 
-    /// Creates lanes that count their bytes in `keptBytes`.
-    Lanes(long handle, AtomicLong keptBytes) {
+    Lanes(long handle, Payer caller, String structure) {
         this.handle = handle;
-        this.keptBytes = keptBytes;
+        this.caller = caller;
+        charge = caller.charge(Purpose.BOOKKEEPING, "");
+        longResponses = new KeptResponses<>(caller, structure);
     }
 
     /// Runs the update in `request`, unless its lane has seen it, and appends its response.
@@ -44,46 +51,66 @@ final class Lanes {
         if (lane != null && sequence < lane.sequence) {
             response.room(1).put(StructureCalls.IN_DOUBT);
         } else if (lane != null && sequence == lane.sequence) {
-            response.room(lane.length).put(lane.response, 0, lane.length);
+            byte[] kept = longResponses.find(number, sequence);
+            int length = kept != null ? kept.length : lane.length;
+            response.room(length).put(kept != null ? kept : lane.response, 0, length);
         } else if (lane == null && !mayWrite) {
             // A reader gets no lane, so it cannot use up what the node keeps for writers.
             response.room(1).put(StructureCalls.DECLINED);
         } else {
-            lane = lane == null ? new Lane() : lane;
-            lanes[number] = lane;
-            run(lane, sequence, request, mayWrite, structure, response);
+            if (lane == null) {
+                lane = new Lane();
+                lanes[number] = lane;
+                charge.add(LANE_BYTES);
+            }
+            int start = response.bytes().position();
+            begin(lane, number, sequence);
+            if (mayWrite) {
+                structure.serve(request, true, caller, response);
+            } else {
+                response.room(1).put(StructureCalls.DECLINED);
+            }
+            keep(lane, number, response.bytes(), start);
         }
     }
 
-    private void run(Lane lane, long sequence, ByteBuffer request, boolean mayWrite, ServedStructure structure, GrowingBuffer response) {
-        int start = response.bytes().position();
-        // This is what a repetition gets if the response cannot be kept.
+    private void begin(Lane lane, int number, long sequence) {
+        // This is what a repetition gets if the response is not kept.
         lane.sequence = sequence;
         lane.response[0] = StructureCalls.IN_DOUBT;
         lane.length = 1;
-        if (mayWrite && keptBytes.get() <= KEPT_BYTES_MAX) {
-            structure.serve(request, true, response);
-        } else {
-            response.room(1).put(StructureCalls.DECLINED);
-        }
-        int length = response.bytes().position() - start;
-        if (!isClosed && (length > lane.response.length || lane.response.length > Math.max(SPARE_BYTES_MAX, 2 * length))) {
-            lane.response = new byte[Math.ceilDiv(length, ROUNDING_BYTES) * ROUNDING_BYTES];
-            keptBytes.addAndGet((long) lane.response.length - lane.countedBytes);
-            lane.countedBytes = lane.response.length;
-        }
-        if (!isClosed) {
-            response.bytes().get(start, lane.response, 0, length);
-            lane.length = length;
+        if (lane.hasLongResponse) {
+            lane.hasLongResponse = false;
+            longResponses.forget(number);
         }
     }
 
-    void close() {
-        isClosed = true;
-        for (Lane lane : lanes) {
-            if (lane != null) {
-                keptBytes.addAndGet(-lane.countedBytes);
+    private void keep(Lane lane, int number, ByteBuffer responses, int start) {
+        int length = responses.position() - start;
+        if (length > lane.response.length) {
+            if (!mayReuse(length)) {
+                byte[] copy = new byte[length];
+                responses.get(start, copy);
+                lane.hasLongResponse = true;
+                longResponses.keep(number, lane.sequence, copy);
+                return;
             }
+            int rounded = Math.ceilDiv(length, ROUNDING_BYTES) * ROUNDING_BYTES;
+            charge.add(rounded - lane.response.length);
+            lane.response = new byte[rounded];
         }
+        responses.get(start, lane.response, 0, length);
+        lane.length = length;
+    }
+
+    private boolean mayReuse(int length) {
+        Budget budget = caller.budget();
+        return length < KeptResponses.BYTES_MIN
+                || (length <= REUSED_BYTES_MAX && caller.mayStore(length) && budget.storedRoom() > budget.heapBytes() / AMPLE_PART);
+    }
+
+    void close() {
+        charge.close();
+        longResponses.close();
     }
 }

@@ -1,5 +1,6 @@
 package io.leasehold.structures.internal.provider;
 
+import io.leasehold.lease.internal.ledger.Payer;
 import io.leasehold.lease.internal.resident.GrowingBuffer;
 import io.leasehold.lease.internal.resident.Resident;
 import io.leasehold.structures.internal.handle.StructureCalls;
@@ -16,13 +17,13 @@ final class ServedClient implements Resident.Client {
 
     private final ServedStructure structure;
     private final AtomicLong numbers;
-    private final AtomicLong keptBytes;
+    private final Payer caller;
     private final List<Lanes> handles = new ArrayList<>();
 
-    ServedClient(ServedStructure structure, AtomicLong numbers, AtomicLong keptBytes) {
+    ServedClient(ServedStructure structure, AtomicLong numbers, Payer caller) {
         this.structure = structure;
         this.numbers = numbers;
-        this.keptBytes = keptBytes;
+        this.caller = caller;
     }
 
     @Override
@@ -45,7 +46,7 @@ final class ServedClient implements Resident.Client {
         } else if (type == StructureCalls.UPDATE) {
             handle.once(request, mayWrite, structure, response);
         } else if (type == StructureCalls.QUERY) {
-            structure.serve(request, false, response);
+            structure.serve(request, false, caller, response);
         } else {
             handle.close();
             handles.remove(handle);
@@ -55,7 +56,7 @@ final class ServedClient implements Resident.Client {
 
     private void open(ByteBuffer description, GrowingBuffer response) {
         if (handles.size() < HANDLES_MAX && structure.open(description)) {
-            handles.add(new Lanes(numbers.incrementAndGet(), keptBytes));
+            handles.add(new Lanes(numbers.incrementAndGet(), caller, structure.name()));
             response.room(1 + Long.BYTES).put(StructureCalls.DONE).putLong(handles.getLast().handle);
         } else {
             response.room(1).put(StructureCalls.DECLINED);

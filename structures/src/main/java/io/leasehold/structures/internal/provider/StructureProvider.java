@@ -11,8 +11,6 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /// Serves [StructureCalls] at a node. Thread-safe.
 public final class StructureProvider implements ResidentProvider {
-    /// The bytes of all responses that lanes keep.
-    private final AtomicLong keptBytes = new AtomicLong();
     /// No number is given twice, so a late request never meets the lanes of another handle.
     private final AtomicLong handles = new AtomicLong();
 
@@ -32,7 +30,7 @@ public final class StructureProvider implements ResidentProvider {
 
     @Override
     public Resident attach(ResidentMemory memory) {
-        return new ServedStructure(memory, structure -> new ServedClient(structure, handles, keptBytes));
+        return new ServedStructure(memory, (structure, caller) -> new ServedClient(structure, handles, caller));
     }
 
     /// A 0.1.0 client would try to create a map itself, which it cannot do in a root from which the directory can move.

@@ -92,15 +92,29 @@ public final class QueueScan<E> {
 
     /// Counts the elements that wait; without concurrent changes exact. Two round trips, and one for every 1,024.
     public long count() {
-        return look("counting the elements", (access, _) -> {
-            long count = 0;
-            for (Segments.Place at = begin(access); at != null;) {
-                SlotPage page = page(access, at);
-                count += page.waiting(at.position()).cardinality();
-                at = behind(access, page, at);
+        return look("counting the elements", new Counting());
+    }
+
+    /// Each new lease restarts it, and a long queue needs more leases than outlive one pass. So it goes on where it was, as [#find] does.
+    private final class Counting implements Look<Long> {
+        private Segments.@Nullable Place next;
+        private long count;
+
+        @Override
+        public Long at(Access access, RetryBudget budget) {
+            Segments.Place first = begin(access);
+            if (next == null || SegmentLayout.distance(first.segment(), next.segment()) <= 0) {
+                next = first;
+                count = 0;
+            }
+            while (next != null) {
+                SlotPage page = page(access, next);
+                int waiting = page.waiting(next.position()).cardinality();
+                next = behind(access, page, next);
+                count += waiting;
             }
             return count;
-        });
+        }
     }
 
     /// Whether nothing waited at some time during the call; two round trips.

@@ -219,7 +219,7 @@ public final class ClusterClient {
             case Answer.Missing(String detail) -> throw NoSuchNameException.of(deadline.what() + ": " + detail, null);
             case Answer.Invalid(String detail) -> throw new IllegalArgumentException(detail);
             case Answer.Full _ -> throw CapacityException.of(deadline.what() + ": replicated structures may fill half of a node's memory,"
-                    + " and a node that holds this one has reached that, or its objects a quarter of its Java heap, or the principal its"
+                    + " and a node that holds this one has reached that, or has no room on its Java heap, or the principal is at its"
                     + " quota; remove data, or start the nodes with more --memory or -Xmx");
             case Answer.Failed(boolean mayHaveChanged, String detail) -> throw new ObjectOperationException(deadline.what(), detail,
                     mayHaveChanged ? LeaseException.Effect.UNKNOWN : LeaseException.Effect.NONE);

@@ -1,8 +1,10 @@
 package io.leasehold.structures.internal.replicated;
 
+import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.OutcomeUnknownException;
+import io.leasehold.lease.internal.ledger.Backpressure;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
 import io.leasehold.structures.internal.replicated.protocol.LogPosition;
 import io.leasehold.structures.internal.replicated.protocol.Place;
@@ -28,6 +30,8 @@ final class LeaderSearch {
     private static final int UNASKED_BYTES_MAX = 2 << 20;
     private static final long PAUSE_MIN_NANOS = 2_000_000;
     private static final long PAUSE_MAX_NANOS = 40_000_000;
+    /// A node that has no room for a request gets part of it all the same.
+    private static final long REFUSAL_PAUSE_MAX_NANOS = 100_000_000;
     private static final int ROUNDS_PER_LAYOUT = 8;
     /// A caller that does not wait still gets time to connect.
     private static final long IMPATIENT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
@@ -42,6 +46,7 @@ final class LeaderSearch {
     private long attemptNanos = ClusterClient.ATTEMPT_NANOS;
     private int node;
     private int rounds;
+    private int refusals;
     private boolean isInDoubt;
     private String obstacle = "no node leads it";
     /// It says more than the failure of another node does.
@@ -101,6 +106,12 @@ final class LeaderSearch {
                 }
             } catch (NodeUnavailableException | OutcomeUnknownException e) {
                 obstacle = String.valueOf(e.getMessage());
+            } catch (CapacityException e) {
+                if (!Backpressure.isCauseOf(e) || deadline.isOver()) {
+                    throw isInDoubt ? inDoubt(String.valueOf(e.getMessage()), e) : e;
+                }
+                deadline.pacing().backOff(refusals++, PAUSE_MIN_NANOS, REFUSAL_PAUSE_MAX_NANOS);
+                continue;
             } catch (RuntimeException e) {
                 throw isInDoubt ? inDoubt(String.valueOf(e.getMessage()), e) : e;
             }

@@ -91,6 +91,11 @@ public final class FencedMapType implements LibraryType<SortedEntries, FencedMap
     }
 
     @Override
+    public long sizeOf(DataInput snapshot) throws IOException {
+        return SortedEntries.sizeOf(snapshot);
+    }
+
+    @Override
     public Snapshot snapshot(SortedEntries state) {
         return state.capture();
     }

@@ -13,6 +13,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
 
 /// The type of all graphs. A snapshot is that of [SortedEntries] with a key `length:u16 from 0:u8 to` for each direction of an edge.
@@ -131,6 +132,17 @@ public final class GraphType implements LibraryType<GraphType.State, KeyedOperat
     @Override
     public long sizeBytes(State state) {
         return state.arcs.sizeBytes() + state.vertexBytes.sum();
+    }
+
+    @Override
+    public long sizeOf(DataInput snapshot) throws IOException {
+        LongAdder bytes = new LongAdder();
+        AtomicReference<ByteBuffer> last = new AtomicReference<>();
+        SortedEntries.read(snapshot, (arc, _) -> {
+            ByteBuffer vertex = ByteBuffer.wrap(arc, Short.BYTES, ByteBuffer.wrap(arc).getShort());
+            bytes.add(SortedEntries.bytesOf(arc, 0) + (vertex.equals(last.getAndSet(vertex)) ? 0 : VERTEX_BYTES + vertex.remaining()));
+        });
+        return bytes.sum();
     }
 
     @Override

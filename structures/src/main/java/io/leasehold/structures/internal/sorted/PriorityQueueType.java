@@ -166,6 +166,11 @@ public final class PriorityQueueType implements LibraryType<PriorityQueueType.St
     }
 
     @Override
+    public long sizeOf(DataInput snapshot) throws IOException {
+        return 2 * SortedEntries.sizeOf(snapshot);
+    }
+
+    @Override
     public Snapshot snapshot(State state) {
         return state.ranked.capture();
     }

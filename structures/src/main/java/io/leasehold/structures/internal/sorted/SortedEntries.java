@@ -1,5 +1,6 @@
 package io.leasehold.structures.internal.sorted;
 
+import io.leasehold.lease.internal.ledger.Pieces;
 import io.leasehold.structures.ObjectType;
 import io.leasehold.structures.internal.replicated.protocol.Edit;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
@@ -29,10 +30,10 @@ public final class SortedEntries {
     private static final int CLEARED_MAX = 1 << 12;
     private static final int END = -1;
 
-    private final NavigableMap<byte[], byte[]> entries = new ConcurrentSkipListMap<>(Arrays::compareUnsigned);
+    private final NavigableMap<byte[], Pieces> entries = new ConcurrentSkipListMap<>(Arrays::compareUnsigned);
     private final LongAdder sizeBytes = new LongAdder();
     /// While a snapshot is being written: what each key that has changed since held before.
-    private volatile @Nullable NavigableMap<byte[], Optional<byte[]>> before;
+    private volatile @Nullable NavigableMap<byte[], Optional<Pieces>> before;
 
     SortedEntries() {
     }
@@ -41,40 +42,41 @@ public final class SortedEntries {
         return sizeBytes.sum();
     }
 
-    NavigableMap<byte[], byte[]> within(KeyRange range, boolean isDescending) {
+    NavigableMap<byte[], Pieces> within(KeyRange range, boolean isDescending) {
         if (range.isEmpty()) {
             return Collections.emptyNavigableMap();
         }
         byte[] to = range.to();
-        NavigableMap<byte[], byte[]> part = to == null ? entries.tailMap(range.from(), true)
+        NavigableMap<byte[], Pieces> part = to == null ? entries.tailMap(range.from(), true)
                 : entries.subMap(range.from(), true, to, false);
         return isDescending ? part.descendingMap() : part;
     }
 
     byte @Nullable [] get(byte[] key) {
-        return entries.get(key);
+        Pieces value = entries.get(key);
+        return value == null ? null : value.joined();
     }
 
     /// Writes or removes a key, and returns whether it had a value.
     boolean set(byte[] key, byte @Nullable [] value) {
-        NavigableMap<byte[], Optional<byte[]>> images = before;
+        NavigableMap<byte[], Optional<Pieces>> images = before;
         if (images != null) {
             images.putIfAbsent(key, Optional.ofNullable(entries.get(key)));
         }
-        byte[] old = value == null ? entries.remove(key) : entries.put(key, value);
-        sizeBytes.add(bytesOf(key, value) - bytesOf(key, old));
+        Pieces old = value == null ? entries.remove(key) : entries.put(key, Pieces.of(value));
+        sizeBytes.add((value == null ? 0 : bytesOf(key, value.length)) - (old == null ? 0 : bytesOf(key, old.length())));
         return old != null;
     }
 
-    private static long bytesOf(byte[] key, byte @Nullable [] value) {
-        return value == null ? 0 : (long) OVERHEAD_BYTES + key.length + value.length;
+    static long bytesOf(byte[] key, int valueBytes) {
+        return (long) OVERHEAD_BYTES + key.length + valueBytes;
     }
 
     SortedResult write(List<Edit> edits) {
         List<Map.Entry<byte[], byte[]>> found = List.of();
         int met = 0;
         for (Edit edit : edits) {
-            byte[] old = entries.get(edit.key());
+            byte[] old = get(edit.key());
             if (old != null && edit.wantsValue() && edits.size() == 1) {
                 found = List.of(Map.entry(Edit.NOTHING, old));
             }
@@ -89,13 +91,13 @@ public final class SortedEntries {
     }
 
     SortedResult scan(SortedOperation.Scan scan) {
-        Iterator<Map.Entry<byte[], byte[]>> rest = within(scan.range(), scan.isDescending()).entrySet().iterator();
+        Iterator<Map.Entry<byte[], Pieces>> rest = within(scan.range(), scan.isDescending()).entrySet().iterator();
         List<Map.Entry<byte[], byte[]>> page = new ArrayList<>();
         long pageBytes = 0;
         while (rest.hasNext() && page.size() < Math.clamp(scan.most(), 1, Operation.BATCH_MAX) && pageBytes < Operation.BATCH_BYTES) {
-            Map.Entry<byte[], byte[]> entry = rest.next();
-            page.add(scan.wantsValues() ? entry : Map.entry(entry.getKey(), Edit.NOTHING));
-            pageBytes += bytesOf(entry.getKey(), page.getLast().getValue());
+            Map.Entry<byte[], Pieces> entry = rest.next();
+            page.add(Map.entry(entry.getKey(), scan.wantsValues() ? entry.getValue().joined() : Edit.NOTHING));
+            pageBytes += bytesOf(entry.getKey(), page.getLast().getValue().length);
         }
         return new SortedResult(page.size(), page, rest.hasNext());
     }
@@ -128,18 +130,18 @@ public final class SortedEntries {
     /// Captures the entries in constant time. The scan leaves out each key that has changed by the time it has read it, and then adds what
     /// those held. A key may thus appear twice, with the same value. The format is `(length:i32 key length:i32 value)* -1:i32`.
     ObjectType.Snapshot capture() {
-        NavigableMap<byte[], Optional<byte[]>> images = new ConcurrentSkipListMap<>(Arrays::compareUnsigned);
+        NavigableMap<byte[], Optional<Pieces>> images = new ConcurrentSkipListMap<>(Arrays::compareUnsigned);
         before = images;
         return new ObjectType.Snapshot() {
             @Override
             public void writeTo(DataOutput out) throws IOException {
-                for (Map.Entry<byte[], byte[]> entry : entries.entrySet()) {
+                for (Map.Entry<byte[], Pieces> entry : entries.entrySet()) {
                     if (!images.containsKey(entry.getKey())) {
                         writeEntry(out, entry.getKey(), entry.getValue());
                     }
                 }
                 release();
-                for (Map.Entry<byte[], Optional<byte[]>> image : images.entrySet()) {
+                for (Map.Entry<byte[], Optional<Pieces>> image : images.entrySet()) {
                     if (image.getValue().isPresent()) {
                         writeEntry(out, image.getKey(), image.getValue().get());
                     }
@@ -154,17 +156,24 @@ public final class SortedEntries {
         };
     }
 
-    private static void writeEntry(DataOutput out, byte[] key, byte[] value) throws IOException {
+    private static void writeEntry(DataOutput out, byte[] key, Pieces value) throws IOException {
         out.writeInt(key.length);
         out.write(key);
-        out.writeInt(value.length);
-        out.write(value);
+        out.writeInt(value.length());
+        out.write(value.joined());
     }
 
     static SortedEntries read(DataInput in) throws IOException {
         SortedEntries state = new SortedEntries();
         read(in, state::set);
         return state;
+    }
+
+    /// What the entries of a snapshot would take.
+    static long sizeOf(DataInput in) throws IOException {
+        LongAdder bytes = new LongAdder();
+        read(in, (key, value) -> bytes.add(bytesOf(key, value.length)));
+        return bytes.sum();
     }
 
     /// Passes on each key and value of a snapshot.

@@ -72,6 +72,11 @@ public final class SortedMapType implements LibraryType<SortedEntries, SortedOpe
     }
 
     @Override
+    public long sizeOf(DataInput snapshot) throws IOException {
+        return SortedEntries.sizeOf(snapshot);
+    }
+
+    @Override
     public Snapshot snapshot(SortedEntries state) {
         return state.capture();
     }

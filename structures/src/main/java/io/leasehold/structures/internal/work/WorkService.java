@@ -1,9 +1,10 @@
 package io.leasehold.structures.internal.work;
 
+import io.leasehold.lease.internal.ledger.Charge;
+import io.leasehold.lease.internal.ledger.Purpose;
 import io.leasehold.lease.internal.resident.Declined;
 import io.leasehold.lease.internal.resident.GrowingBuffer;
 import io.leasehold.lease.internal.resident.ResidentMemory;
-import io.leasehold.structures.internal.handle.JavaHeapShare;
 import io.leasehold.structures.internal.handle.Service;
 import io.leasehold.structures.internal.replicated.protocol.Decoder;
 import java.lang.foreign.MemorySegment;
@@ -14,7 +15,7 @@ import java.util.concurrent.TimeUnit;
 final class WorkService implements Service {
     private final ResidentMemory memory;
     private final WorkState state;
-    private final JavaHeapShare share = new JavaHeapShare();
+    private final Charge charge;
     private final long startNanos;
 
     WorkService(ResidentMemory memory) {
@@ -22,6 +23,7 @@ final class WorkService implements Service {
         byte[] root = new byte[WorkRoot.BYTES];
         memory.read(memory.root(), root, 0, root.length);
         startNanos = memory.nanos();
+        charge = memory.payer().charge(Purpose.JOBS, memory.name());
         // Consumers tell jobs apart by their ids, also from those of an earlier queue of the name. No queue takes a job a nanosecond.
         state = new WorkState(WorkRoot.decode(memory.name(), MemorySegment.ofArray(root)), startNanos & (Long.MAX_VALUE >> 1));
     }
@@ -32,10 +34,14 @@ final class WorkService implements Service {
         if (!mayWrite && !operation.isQuery()) {
             throw new Declined("a query must not change the queue");
         }
+        long growthBytes = WorkState.growthBytes(operation);
+        if (growthBytes > 0 && memory.payer().budget().isMakingWay()) {
+            throw new Declined("caches are still making way for earlier jobs");
+        }
         state.advance(TimeUnit.NANOSECONDS.toMicros(memory.nanos() - startNanos));
-        boolean isFull = share.isExceeded() || share.bytes() >= memory.limitBytes();
-        WorkResult result = isFull && operation instanceof WorkOperation.Add ? new WorkResult.Full(false) : state.apply(operation);
-        share.add(state.sizeBytes() - share.bytes());
+        boolean isFull = growthBytes > 0 && (!memory.payer().mayStore(growthBytes) || charge.bytes() >= memory.limitBytes());
+        WorkResult result = isFull ? new WorkResult.Full(false) : state.apply(operation);
+        charge.set(state.sizeBytes());
         memory.setWord(WorkRoot.readyWord(memory.root(), false), state.readyMicros(false));
         memory.setWord(WorkRoot.readyWord(memory.root(), true), state.readyMicros(true));
         byte[] encoded = result.encode();
@@ -57,6 +63,6 @@ final class WorkService implements Service {
 
     @Override
     public void close() {
-        share.close();
+        charge.close();
     }
 }

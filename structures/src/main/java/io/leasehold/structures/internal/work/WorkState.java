@@ -2,6 +2,7 @@ package io.leasehold.structures.internal.work;
 
 import com.google.common.collect.Iterables;
 import com.google.common.collect.Lists;
+import io.leasehold.lease.internal.ledger.Pieces;
 import io.leasehold.structures.ObjectType;
 import io.leasehold.structures.internal.replicated.TimedState;
 import io.leasehold.structures.internal.replicated.protocol.Decoder;
@@ -48,8 +49,7 @@ public final class WorkState implements TimedState {
     /// Immutable, so a snapshot copies only references.
     ///
     /// @param receipt 0 unless a consumer holds it
-    @SuppressWarnings("ArrayRecordComponent") // The bytes are not copied, and no code compares them.
-    private record Job(long id, long dueMicros, long receipt, int deliveries, boolean isDead, boolean isReady, byte[] bytes) {
+    private record Job(long id, long dueMicros, long receipt, int deliveries, boolean isDead, boolean isReady, Pieces bytes) {
     }
 
     private static final class Line {
@@ -74,6 +74,12 @@ public final class WorkState implements TimedState {
         return sizeBytes;
     }
 
+    /// By how much an operation makes [#sizeBytes()] grow at most.
+    static long growthBytes(WorkOperation operation) {
+        return operation instanceof WorkOperation.Add(List<Element> elements)
+                ? elements.stream().mapToLong(element -> (long) JOB_BYTES + element.bytes().length).sum() : 0;
+    }
+
     private Line line(boolean isDead) {
         return isDead ? dead : live;
     }
@@ -94,7 +100,7 @@ public final class WorkState implements TimedState {
             unlink(before);
         }
         setOf(job).add(job);
-        sizeBytes += (long) JOB_BYTES + job.bytes.length;
+        sizeBytes += (long) JOB_BYTES + job.bytes.length();
         if (job.isDead) {
             deadLetters.put(job.id, job);
         } else if (job.receipt != 0) {
@@ -104,7 +110,7 @@ public final class WorkState implements TimedState {
 
     private void unlink(Job job) {
         setOf(job).remove(job);
-        sizeBytes -= (long) JOB_BYTES + job.bytes.length;
+        sizeBytes -= (long) JOB_BYTES + job.bytes.length();
         if (job.isDead) {
             deadLetters.remove(job.id);
         } else if (job.receipt != 0) {
@@ -112,7 +118,7 @@ public final class WorkState implements TimedState {
         }
     }
 
-    private void enqueue(long id, long dueMicros, int deliveries, boolean isDead, byte[] bytes) {
+    private void enqueue(long id, long dueMicros, int deliveries, boolean isDead, Pieces bytes) {
         put(new Job(id, dueMicros, 0, deliveries, isDead, dueMicros <= nowMicros, bytes));
     }
 
@@ -173,7 +179,7 @@ public final class WorkState implements TimedState {
         }
         for (Element element : elements) {
             enqueue(nextId++, nowMicros + element.delayMicros(), element.deliveries(),
-                    element.isDead() || element.deliveries() >= shape.maxDeliveries(), element.bytes());
+                    element.isDead() || element.deliveries() >= shape.maxDeliveries(), Pieces.of(element.bytes()));
         }
         return new WorkResult.Done(elements.size());
     }
@@ -189,7 +195,7 @@ public final class WorkState implements TimedState {
         for (Job job : firstBatch(line.ready, most)) {
             int deliveries = job.isDead ? job.deliveries : job.deliveries + 1;
             hold(job, lastReceipt, deliveries);
-            received.add(new WorkResult.Found(job.id, new Element(0, deliveries, job.isDead, job.bytes)));
+            received.add(new WorkResult.Found(job.id, new Element(0, deliveries, job.isDead, job.bytes.joined())));
         }
         return new WorkResult.Received(lastReceipt, received);
     }
@@ -198,7 +204,7 @@ public final class WorkState implements TimedState {
         List<Job> batch = new ArrayList<>();
         long bytes = 0;
         for (Job job : Iterables.limit(all, most)) {
-            bytes += job.bytes.length;
+            bytes += job.bytes.length();
             if (bytes > WorkOperation.BATCH_BYTES && !batch.isEmpty()) {
                 break;
             }
@@ -255,7 +261,8 @@ public final class WorkState implements TimedState {
 
     /// A job that a consumer holds has no delay, so a restore takes it as timed out.
     private static Element elementOf(Job job, long timeMicros) {
-        return new Element(job.receipt != 0 ? 0 : Math.max(0, job.dueMicros - timeMicros), job.deliveries, job.isDead, job.bytes);
+        return new Element(job.receipt != 0 ? 0 : Math.max(0, job.dueMicros - timeMicros), job.deliveries, job.isDead,
+                job.bytes.joined());
     }
 
     @Override
@@ -273,7 +280,7 @@ public final class WorkState implements TimedState {
             out.write(header);
             for (Job job : all) {
                 out.write(new Encoder().i64(job.id).i64(job.dueMicros).i64(job.receipt).i32(job.deliveries).bool(job.isDead)
-                        .bool(job.isReady).bytes(job.bytes).toBytes());
+                        .bool(job.isReady).bytes(job.bytes.joined()).toBytes());
             }
         };
     }
@@ -285,7 +292,7 @@ public final class WorkState implements TimedState {
         state.lastReceipt = in.readLong();
         for (int left = in.readInt(); left > 0; left--) {
             state.put(new Job(in.readLong(), in.readLong(), in.readLong(), in.readInt(), in.readBoolean(), in.readBoolean(),
-                    readBytes(in)));
+                    Pieces.of(readBytes(in))));
         }
         return state;
     }

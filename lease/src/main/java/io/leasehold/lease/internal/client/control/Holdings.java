@@ -31,6 +31,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.MoreKeys;
 import io.leasehold.lease.internal.protocol.ControlMessage.OpenHeap;
 import io.leasehold.lease.internal.protocol.ControlMessage.OpenNamed;
 import io.leasehold.lease.internal.protocol.ControlMessage.PollNotices;
+import io.leasehold.lease.internal.protocol.ControlMessage.ReadHeapUse;
 import io.leasehold.lease.internal.protocol.ControlMessage.ReadWallClock;
 import io.leasehold.lease.internal.protocol.ControlMessage.RecallWriters;
 import io.leasehold.lease.internal.protocol.ControlMessage.Relinquish;
@@ -119,7 +120,7 @@ public final class Holdings {
             case OpenNamed _, Identify _, FreeNamed _, RenameNamed _, ReplaceNamed _, ListNames _, Report _ -> true;
             case OpenHeap _, DestroyHeap _, DestroyHeapById _, AddWriter _, RemoveWriter _, AllocateAs _, RetireAs _ -> true;
             case CountUnregistered _, BeginSweep _, RecallWriters _, MarkLive _, EndSweep _ -> true;
-            case WriteRoster _, Enrol _, Relist _, Seal _, Unseal _, Forward _, ListClients _, ReadWallClock _ -> true;
+            case WriteRoster _, Enrol _, Relist _, Seal _, Unseal _, Forward _, ListClients _, ReadWallClock _, ReadHeapUse _ -> true;
             default -> false;
         };
     }

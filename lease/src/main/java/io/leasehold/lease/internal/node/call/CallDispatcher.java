@@ -7,6 +7,7 @@ import io.leasehold.lease.call.Delegation;
 import io.leasehold.lease.internal.call.Assembly;
 import io.leasehold.lease.internal.call.Outbox;
 import io.leasehold.lease.internal.protocol.AccessBits;
+import io.leasehold.lease.internal.protocol.CallCodec;
 import io.leasehold.lease.internal.protocol.CallFrame;
 import io.leasehold.lease.internal.protocol.CallFrame.Aborted;
 import io.leasehold.lease.internal.protocol.CallFrame.Cancel;
@@ -20,6 +21,7 @@ import io.leasehold.lease.internal.protocol.RefusedException;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.SequencedMap;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -43,6 +45,9 @@ final class CallDispatcher {
     /// A call stays here until its last frame has left the outbox, so the limit on calls also bounds the outbox.
     private final Map<Long, OpenCall> calls = new LinkedHashMap<>();
     private final Outbox outbox = new Outbox(this::sent);
+    /// While the Java heap is short, calls start only when the client has taken the long responses of earlier ones.
+    private final SequencedMap<OpenCall, Supplier<CompletableFuture<byte[]>>> held = new LinkedHashMap<>();
+    private int longResponses;
 
     private static final class OpenCall {
         final Request request;
@@ -50,7 +55,8 @@ final class CallDispatcher {
         @Nullable Assembly assembly;
         /// Set while the provider is working.
         @Nullable CompletableFuture<byte[]> work;
-        int reservedBytes;
+        BufferQuota.Reservation reserved = BufferQuota.Reservation.NONE;
+        boolean hasLongResponse;
 
         OpenCall(Request request) {
             this.request = request;
@@ -99,7 +105,7 @@ final class CallDispatcher {
             throw new MalformedMessageException("call " + request.call() + " is already in flight, or exceeds the limit on calls");
         }
         try {
-            call.reservedBytes = quota.reserve(request.payloadBytes());
+            call.reserved = quota.reserveRequest(request.payloadBytes(), providers.copiesOf(request), calls.size());
             call.assembly = new Assembly(request.payloadBytes());
             authoriseIfComplete(call, call.assembly);
         } catch (RefusedException e) {
@@ -148,11 +154,28 @@ final class CallDispatcher {
     // The action that is attached to the future only queues a task, so nothing reads the stage that it returns.
     @SuppressWarnings("FutureReturnValueIgnored")
     private void start(OpenCall call, Supplier<CompletableFuture<byte[]>> work) {
+        if (mustHold()) {
+            held.put(call, work);
+            return;
+        }
         try {
             call.work = Objects.requireNonNull(work.get(), "the provider returned no future");
-            call.work.whenComplete((response, failure) -> connectionThread.execute(() -> finish(call, response, failure)));
+            // A response that is there already must count before the next call starts.
+            Executor finisher = call.work.isDone() ? Runnable::run : connectionThread;
+            call.work.whenComplete((response, failure) -> finisher.execute(() -> finish(call, response, failure)));
         } catch (RuntimeException | Error e) {
             end(call, ProviderFailure.afterStart(call.request, e));
+        }
+    }
+
+    private boolean mustHold() {
+        return longResponses > 0 && quota.isShort();
+    }
+
+    private void startHeld() {
+        while (!held.isEmpty() && !mustHold()) {
+            Map.Entry<OpenCall, Supplier<CompletableFuture<byte[]>>> first = held.pollFirstEntry();
+            start(first.getKey(), first.getValue());
         }
     }
 
@@ -171,7 +194,9 @@ final class CallDispatcher {
                 throw new RefusedException(Reason.BAD_REQUEST,
                         "a response of " + response.length + " bytes exceeds the limit of " + Caller.PAYLOAD_BYTES_MAX + " bytes");
             }
-            call.reservedBytes = quota.reserve(response.length);
+            call.reserved = quota.reserveResponse(response.length);
+            call.hasLongResponse = response.length > CallCodec.MESSAGE_BYTES;
+            longResponses += call.hasLongResponse ? 1 : 0;
             outbox.put(new Response(call.request.call(), response.length), response);
         } catch (RefusedException e) {
             // The provider has done its work, so only a query can still be refused as a call without effect.
@@ -196,8 +221,15 @@ final class CallDispatcher {
     /// Gives up whatever the call holds in its current stage.
     private void release(OpenCall call) {
         permits.withdraw(call.request.call());
-        quota.release(call.reservedBytes);
-        call.reservedBytes = 0;
+        quota.release(call.reserved);
+        call.reserved = BufferQuota.Reservation.NONE;
+        held.remove(call);
+        if (call.hasLongResponse) {
+            call.hasLongResponse = false;
+            longResponses--;
+            // The outbox may be filling a message.
+            connectionThread.execute(this::startHeld);
+        }
         call.assembly = null;
         CompletableFuture<byte[]> work = call.work;
         call.work = null;

@@ -3,7 +3,6 @@ package io.leasehold.lease.internal.node.call;
 import com.google.common.collect.Comparators;
 import com.google.common.collect.LinkedListMultimap;
 import com.google.common.collect.ListMultimap;
-import com.google.common.primitives.Ints;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.call.CallProvider;
 import io.leasehold.lease.internal.call.CallConnection;
@@ -16,18 +15,15 @@ import io.leasehold.lease.internal.protocol.RefusedException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Executor;
-import java.util.concurrent.Semaphore;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/// The call connections of a node, and the providers and buffers that they share. Only the control thread uses it.
+/// The call connections of a node, and the providers that they share. Only the control thread uses it.
 public final class NodeCalls {
     /// How long a connection reuses the policy's consent, unless the node's leases are shorter.
     private static final Duration PERMIT_TERM = Duration.ofSeconds(1);
     /// One connection of a session is in use. The others are closing, which a paused client can delay.
     private static final int CONNECTIONS_MAX = 4;
-    /// Buffered payloads may take this part of the Java heap, and at most 2 GiB.
-    private static final int HEAP_PART = 4;
 
     /// Checks a call's target and asks the policy, on the control thread.
     @FunctionalInterface
@@ -45,7 +41,6 @@ public final class NodeCalls {
     private final LongSupplier clock;
     private final Providers providers;
     private final boolean isDurable;
-    private final Semaphore bufferBytes = new Semaphore(Ints.saturatedCast(Runtime.getRuntime().maxMemory() / HEAP_PART));
     private final ListMultimap<NodeSession, CallServer> servers = LinkedListMultimap.create();
 
     /// @param replication the provider of a durable node
@@ -93,7 +88,7 @@ public final class NodeCalls {
         servers.put(session, server);
         LeaseAccesses accesses = new LeaseAccesses(session, fabric, controlThread);
         EngineCalls engine = new EngineCalls(tenants.providerName(), tenants.of(session), server);
-        BufferQuota quota = new BufferQuota(bufferBytes);
+        BufferQuota quota = new BufferQuota(session.account.payer());
         server.start(new CallDispatcher(providers, permits, delegations.of(session), accesses, engine, quota, session.calls, server),
                 () -> controlThread.execute(() -> servers.get(session).remove(server)));
         return null;

@@ -2,6 +2,7 @@ package io.leasehold.lease.internal.node.call;
 
 import io.leasehold.lease.call.CallProvider;
 import io.leasehold.lease.internal.protocol.CallCodec;
+import io.leasehold.lease.internal.protocol.CallFrame;
 import java.lang.System.Logger.Level;
 import java.util.Map;
 import java.util.ServiceLoader;
@@ -12,12 +13,18 @@ import org.jspecify.annotations.Nullable;
 final class Providers {
     private static final System.Logger LOG = System.getLogger(Providers.class.getName());
 
+    /// A leader cuts a longer command into pieces, and each replica joins and decodes those.
+    private static final int WHOLE_COMMAND_BYTES_MAX = 1 << 20;
+    private static final int COPIES_OF_LONG_COMMAND = 6;
+
     private final Map<String, CallProvider> byName = new TreeMap<>();
+    private final @Nullable String replication;
 
     /// Instantiates all providers, and adds `given`.
     ///
     /// @throws IllegalArgumentException if a name is invalid or taken twice
     Providers(@Nullable CallProvider given) {
+        replication = given == null ? null : given.name();
         if (given != null) {
             byName.put(given.name(), given);
         }
@@ -40,6 +47,11 @@ final class Providers {
             throw new IllegalArgumentException("the node has no call provider '" + name + "'; it has " + byName.keySet());
         }
         return provider;
+    }
+
+    /// How many copies of a request the node has at once.
+    int copiesOf(CallFrame.Request request) {
+        return !request.provider().equals(replication) ? 1 : request.payloadBytes() > WHOLE_COMMAND_BYTES_MAX ? COPIES_OF_LONG_COMMAND : 2;
     }
 
     void close() {

@@ -1,6 +1,7 @@
 package io.leasehold.lease.internal.node.call;
 
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.leasehold.lease.internal.ledger.Payer;
 import io.leasehold.lease.internal.node.grant.NodeSession;
 import io.leasehold.lease.internal.resident.Entrances.Entrance;
 import io.leasehold.lease.internal.resident.GrowingBuffer;
@@ -42,6 +43,11 @@ public final class Tenant implements Entrance {
             session.calls.increment();
         }
         return isServed;
+    }
+
+    /// The session's principal.
+    public Payer payer() {
+        return session.account.payer();
     }
 
     /// Has the control thread ask the policy, and then run `decided`, whatever the decision.

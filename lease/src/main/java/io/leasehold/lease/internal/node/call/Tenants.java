@@ -1,11 +1,15 @@
 package io.leasehold.lease.internal.node.call;
 
+import com.google.common.util.concurrent.MoreExecutors;
 import io.leasehold.lease.HeapKind;
 import io.leasehold.lease.NodeOptions;
+import io.leasehold.lease.internal.ledger.Charge;
+import io.leasehold.lease.internal.ledger.Purpose;
 import io.leasehold.lease.internal.node.fabric.NodeFabric;
 import io.leasehold.lease.internal.node.grant.NodeSession;
 import io.leasehold.lease.internal.node.grant.Permissions;
 import io.leasehold.lease.internal.node.memory.Atomics;
+import io.leasehold.lease.internal.node.memory.CacheMemory;
 import io.leasehold.lease.internal.node.memory.CheckedMemory;
 import io.leasehold.lease.internal.node.memory.FreeRanges.Span;
 import io.leasehold.lease.internal.node.memory.NodeHeap;
@@ -17,6 +21,7 @@ import io.leasehold.lease.internal.resident.ResidentProvider;
 import io.leasehold.lease.internal.time.TimingWheel;
 import io.leasehold.lease.internal.time.TimingWheel.Timer;
 import io.leasehold.rdma.RdmaException;
+import io.leasehold.rdma.internal.shared.Threads;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -35,6 +40,8 @@ public final class Tenants {
     private static final System.Logger LOG = System.getLogger(Tenants.class.getName());
     /// A session works one-sidedly on further heaps, as far as their structures allow it.
     private static final int TENANCIES_MAX = 4096;
+    /// What an engine takes of the Java heap with its buffers.
+    private static final int ENGINE_BYTES = 12 << 10;
 
     /// The heaps of the node.
     public interface Heaps {
@@ -42,9 +49,15 @@ public final class Tenants {
 
         /// Allocates extents of at least `minBytes` each, or none if a request for them would have to wait or fail.
         List<Span> extentsAtHand(NodeSession session, NodeHeap heap, HeapKind kind, long minBytes, long preferredBytes);
+
+        /// As [#extentsAtHand] for the node's own work, which takes little.
+        List<Span> extentForChore(NodeHeap heap, HeapKind kind, long minBytes);
+
+        CacheMemory caches();
     }
 
-    private record Engine(Residence residence, ResidentMemory memory, Resident resident, Set<Tenancy> tenancies) {
+    private record Engine(Residence residence, ResidentMemory memory, Resident resident, EngineChores chores, Charge charge,
+            Set<Tenancy> tenancies) {
     }
 
     private final @Nullable ResidentProvider provider = ResidentProvider.load();
@@ -55,6 +68,7 @@ public final class Tenants {
     private final Permissions permissions;
     private final Executor controlThread;
     private final TimingWheel<Runnable> wheel;
+    private final EngineChores.Host choresHost;
     private final Timer<Runnable> reviews = new Timer<>(this::review);
     private final Map<NodeSession, Tenant> tenants = new HashMap<>();
     private final Map<NodeHeap, Engine> engines = new LinkedHashMap<>();
@@ -67,6 +81,8 @@ public final class Tenants {
         permissions = new Permissions(options.policy());
         this.controlThread = controlThread;
         this.wheel = wheel;
+        choresHost = new EngineChores.Host(controlThread,
+                MoreExecutors.newSequentialExecutor(Threads.upkeep("leasehold-node-chores")::start), wheel, heaps, options.clock());
     }
 
     /// The name of the node's resident engine, or `null` if it has none.
@@ -104,6 +120,7 @@ public final class Tenants {
     public void endAll(NodeHeap heap) {
         Engine engine = engines.get(heap);
         if (engine != null) {
+            engine.chores.review();
             List.copyOf(engine.tenancies).forEach(tenancy -> end(of(tenancy.session), tenancy, false));
         }
     }
@@ -122,7 +139,9 @@ public final class Tenants {
     private void detach(NodeHeap heap) {
         Engine engine = engines.remove(heap);
         if (engine != null) {
+            engine.chores.close();
             engine.residence.excluding(engine.resident::close);
+            engine.charge.close();
             heap.closeResidence();
         }
     }
@@ -146,10 +165,14 @@ public final class Tenants {
         }
         Engine engine = engines.get(heap);
         if (engine == null) {
+            if (tenant.payer().budget().isExhausted()) {
+                return;
+            }
             engine = attach(provider, heap);
             engines.put(heap, engine);
         }
-        Tenancy tenancy = new Tenancy(tenant.session, heap, engine.residence, engine.memory, engine.resident.admit(), this);
+        Tenancy tenancy = new Tenancy(tenant.session, heap, engine.residence, engine.memory,
+                engine.resident.admit(tenant.payer()), this);
         tenancy.setMayWrite(permissions.mayCallUpdates(tenant.session, heap.target()));
         engine.tenancies.add(tenancy);
         tenant.add(tenancy);
@@ -159,9 +182,12 @@ public final class Tenants {
     private Engine attach(ResidentProvider from, NodeHeap heap) {
         Atomics atomics = fabric.atomics();
         Residence residence = heap.openResidence(controlThread);
-        ResidentMemory memory =
-                new CheckedMemory(heap, residence, fabric.memory(), from.firstAddress(options.node()), atomics, options.clock());
-        return new Engine(residence, memory, from.attach(memory), new LinkedHashSet<>());
+        long firstAddress = from.firstAddress(options.node());
+        EngineChores chores = new EngineChores(heap, residence, firstAddress, choresHost);
+        ResidentMemory memory = new CheckedMemory(heap, residence, fabric.memory(), firstAddress, atomics, chores, options.clock());
+        Charge charge = memory.payer().charge(Purpose.BOOKKEEPING, "");
+        charge.set(ENGINE_BYTES);
+        return new Engine(residence, memory, from.attach(memory), chores, charge, new LinkedHashSet<>());
     }
 
     void endSoonIfIdle(Tenancy tenancy) {

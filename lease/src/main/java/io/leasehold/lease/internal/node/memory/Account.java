@@ -1,23 +1,54 @@
 package io.leasehold.lease.internal.node.memory;
 
 import io.leasehold.lease.Quota;
+import io.leasehold.lease.internal.ledger.Charge;
+import io.leasehold.lease.internal.ledger.Ledger;
+import io.leasehold.lease.internal.ledger.Payer;
+import io.leasehold.lease.internal.ledger.Purpose;
+import io.leasehold.lease.internal.names.ReservedNames;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /// What is charged to one principal. Server threads count its leases, engines read its quota, and only the control thread uses the rest.
 public final class Account {
     /// A small quota still allows so many names.
     private static final int NAMES_MIN = 64;
+    // What the node's records take of the Java heap. A chunk also has a bit for each granule.
+    private static final long NAME_BYTES = 1 << 10;
+    private static final long HEAP_BYTES = 2 << 10;
+    private static final int BITMAP_PART = NodeMemory.GRANULE_BYTES * Byte.SIZE;
 
     private final String principal;
+    private final Payer payer;
+    private final Charge bookkeeping;
+    private final Charge sessions;
     private volatile Quota quota;
     private long usedBytes;
     private int names;
     /// Held or asked for.
     private final AtomicInteger leases = new AtomicInteger();
 
-    public Account(String principal, Quota quota) {
+    public Account(String principal, Quota quota, Ledger ledger) {
         this.principal = principal;
         this.quota = quota;
+        payer = ledger.payer(principal);
+        payer.setQuota(quota.memoryBytes());
+        bookkeeping = payer.charge(Purpose.BOOKKEEPING, "");
+        sessions = payer.charge(Purpose.SESSIONS, "");
+    }
+
+    /// Its part of the Java heap. Any thread may use it.
+    public Payer payer() {
+        return payer;
+    }
+
+    /// What its sessions take of the Java heap.
+    public Charge sessions() {
+        return sessions;
+    }
+
+    /// Whether the Java heap has room for another name or allocation. A replica has to take what its log has admitted.
+    public boolean hasBookkeepingRoom() {
+        return payer.budget().bookkeepingRoom() >= NAME_BYTES || principal.startsWith(ReservedNames.APPLIER_PREFIX);
     }
 
     public Quota quota() {
@@ -27,6 +58,7 @@ public final class Account {
     /// The principal keeps what it holds beyond a smaller quota.
     public void setQuota(Quota changed) {
         quota = changed;
+        payer.setQuota(changed.memoryBytes());
     }
 
     /// How much more it may allocate.
@@ -69,7 +101,14 @@ public final class Account {
     /// @param sign 1 when it is allocated, and -1 when it is freed
     void charge(Allocation allocation, int sign) {
         usedBytes += sign * allocation.reservedBytes();
-        names += allocation.use() instanceof Allocation.Use.Named || allocation.use() instanceof Allocation.Use.HeapRoot ? sign : 0;
+        boolean isName = allocation.use() instanceof Allocation.Use.Named || allocation.use() instanceof Allocation.Use.HeapRoot;
+        names += isName ? sign : 0;
+        bookkeeping.add(sign * switch (allocation.use()) {
+            case Allocation.Use.HeapRoot _ -> HEAP_BYTES;
+            case Allocation.Use.HeapChunk _ -> NAME_BYTES + allocation.reservedBytes() / BITMAP_PART;
+            case Allocation.Use.Named _ -> NAME_BYTES;
+            case Allocation.Use.OfSession _ -> NAME_BYTES / 2;
+        });
     }
 
     /// Says how much of its quota is in use.

@@ -1,7 +1,9 @@
 package io.leasehold.lease.internal.node.memory;
 
 import io.leasehold.lease.HeapKind;
+import io.leasehold.lease.internal.ledger.Payer;
 import io.leasehold.lease.internal.protocol.ControlMessage.Range;
+import io.leasehold.lease.internal.resident.Chores;
 import io.leasehold.lease.internal.resident.Declined;
 import io.leasehold.lease.internal.resident.ResidentMemory;
 import java.lang.foreign.MemorySegment;
@@ -16,18 +18,21 @@ public final class CheckedMemory implements ResidentMemory {
     private final MemoryViews memory;
     private final long firstAddress;
     private final Atomics atomics;
+    private final Chores chores;
     private final LongSupplier clock;
 
     /// Creates the view on the control thread.
     ///
     /// @param firstAddress what the engine calls the first byte of `memory`
-    public CheckedMemory(NodeHeap heap, Residence residence, MemorySegment memory, long firstAddress, Atomics atomics, LongSupplier clock) {
+    public CheckedMemory(NodeHeap heap, Residence residence, MemorySegment memory, long firstAddress, Atomics atomics, Chores chores,
+            LongSupplier clock) {
         this.heap = heap;
         root = heap.root();
         this.residence = residence;
         this.memory = new MemoryViews(memory);
         this.firstAddress = firstAddress;
         this.atomics = atomics;
+        this.chores = chores;
         this.clock = clock;
     }
 
@@ -58,6 +63,16 @@ public final class CheckedMemory implements ResidentMemory {
     @Override
     public long limitBytes() {
         return heap.limitBytes();
+    }
+
+    @Override
+    public Payer payer() {
+        return root.account().payer();
+    }
+
+    @Override
+    public Chores chores() {
+        return chores;
     }
 
     @Override
@@ -145,11 +160,7 @@ public final class CheckedMemory implements ResidentMemory {
 
     @Override
     public boolean tryReserve(HeapKind kind, int lengthBytes) {
-        if (has(kind, lengthBytes)) {
-            return true;
-        }
-        residence.replenish(kind, NodeMemory.roundUp(lengthBytes));
-        return has(kind, lengthBytes);
+        return residence.tryReserve(kind, lengthBytes);
     }
 
     @Override

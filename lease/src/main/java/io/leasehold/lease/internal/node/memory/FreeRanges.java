@@ -1,10 +1,7 @@
 package io.leasehold.lease.internal.node.memory;
 
-import java.util.Comparator;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
@@ -14,11 +11,7 @@ public final class FreeRanges {
     public record Span(long offset, long lengthBytes) {
     }
 
-    private static final Comparator<Span> BY_LENGTH =
-            (a, b) -> a.lengthBytes == b.lengthBytes ? Long.compare(a.offset, b.offset) : Long.compare(a.lengthBytes, b.lengthBytes);
-
-    private final TreeMap<Long, Span> byOffset = new TreeMap<>();
-    private final TreeSet<Span> byLength = new TreeSet<>(BY_LENGTH);
+    private final SpanPages spans = new SpanPages();
     private final LongPredicate isBorder;
     private long bytes;
 
@@ -34,26 +27,32 @@ public final class FreeRanges {
 
     /// The length of the longest range; 0 if there is none.
     long longest() {
-        return byLength.isEmpty() ? 0 : byLength.last().lengthBytes;
+        return spans.longest();
+    }
+
+    /// Where the range begins that ends at `offset`; `offset` if there is none.
+    long startOfRangeEndingAt(long offset) {
+        Span before = spans.before(offset);
+        return before != null && before.offset + before.lengthBytes == offset ? before.offset : offset;
     }
 
     /// Adds a range that overlaps none that is here.
     void add(long offset, long lengthBytes) {
         long start = offset;
         long end = offset + lengthBytes;
-        Map.Entry<Long, Span> before = byOffset.lowerEntry(offset);
-        Map.Entry<Long, Span> after = byOffset.ceilingEntry(offset);
-        if (before != null && before.getValue().offset + before.getValue().lengthBytes > start
-                || after != null && after.getKey() < end) {
+        Span before = spans.before(offset);
+        Span after = spans.from(offset);
+        if (before != null && before.offset + before.lengthBytes > start
+                || after != null && after.offset < end) {
             throw new IllegalStateException("range " + offset + " of " + lengthBytes + " bytes is free already");
         }
-        if (before != null && before.getValue().offset + before.getValue().lengthBytes == start && !isBorder.test(start)) {
-            start = before.getKey();
-            remove(before.getValue());
+        if (before != null && before.offset + before.lengthBytes == start && !isBorder.test(start)) {
+            start = before.offset;
+            remove(before);
         }
-        if (after != null && after.getKey() == end && !isBorder.test(end)) {
-            end += after.getValue().lengthBytes;
-            remove(after.getValue());
+        if (after != null && after.offset == end && !isBorder.test(end)) {
+            end += after.lengthBytes;
+            remove(after);
         }
         insert(new Span(start, end - start));
     }
@@ -62,7 +61,7 @@ public final class FreeRanges {
     ///
     /// @return where they start, or -1 if no range is so long
     long take(long lengthBytes) {
-        @Nullable Span span = byLength.ceiling(new Span(Long.MIN_VALUE, lengthBytes));
+        @Nullable Span span = spans.fitting(lengthBytes);
         if (span == null) {
             return -1;
         }
@@ -75,20 +74,21 @@ public final class FreeRanges {
 
     /// Takes out the ranges that begin in `[start, end)`.
     List<Span> takeAll(long start, long end) {
-        List<Span> taken = List.copyOf(byOffset.subMap(start, end).values());
-        taken.forEach(this::remove);
+        List<Span> taken = new ArrayList<>();
+        for (Span span = spans.from(start); span != null && span.offset < end; span = spans.from(span.offset)) {
+            taken.add(span);
+            remove(span);
+        }
         return taken;
     }
 
     private void insert(Span span) {
-        byOffset.put(span.offset, span);
-        byLength.add(span);
+        spans.add(span);
         bytes += span.lengthBytes;
     }
 
     private void remove(Span span) {
-        byOffset.remove(span.offset);
-        byLength.remove(span);
+        spans.remove(span);
         bytes -= span.lengthBytes;
     }
 }

@@ -17,6 +17,8 @@ final class HeapChunk {
     long retiredBytes;
     /// Whether a compaction is emptying the chunk, so that nothing is allocated from it.
     boolean isDraining;
+    /// Whether its cache is giving it back, so that it stays draining. The resident engine reads it too.
+    volatile boolean isYielding;
     private final BitSet allocated = new BitSet();
     /// What was allocated when the running sweep began, and has been neither retired nor marked since.
     private BitSet suspect = new BitSet(0);

@@ -70,6 +70,7 @@ public final class NodeHeap {
     private final Map<Long, Range> indexLocks = new ConcurrentHashMap<>();
     private @Nullable Residence residence;
     private boolean isSwept;
+    private long growthBytesMax = Long.MAX_VALUE;
     private long quarantinedBytes;
     private long reclaimedBatches;
 
@@ -124,7 +125,7 @@ public final class NodeHeap {
     }
 
     private long longestGrowthBytes() {
-        return Math.min(memory.longestFreeBytes(), account.roomBytes());
+        return Math.min(growthBytesMax, Math.min(memory.longestFreeBytes(), account.roomBytes()));
     }
 
     public HeapUsers users() {
@@ -191,6 +192,56 @@ public final class NodeHeap {
             leftBytes -= extent.lengthBytes();
         } while (leftBytes >= minBytes && extents.size() < EXTENTS_MAX && !isTight(kind) && !mustGrowFor(kind, minBytes, leftBytes));
         return extents;
+    }
+
+    /// As [#allocateSeveral], only from what is free in the heap.
+    public List<Span> allocateHoles(HeapKind kind, long minBytes, long preferredBytes) {
+        reclaim(RECLAIM_MAX);
+        List<Span> extents = new ArrayList<>();
+        long leftBytes = Math.max(minBytes, preferredBytes);
+        while (Math.min(leftBytes, free(kind).longest()) >= minBytes && extents.size() < EXTENTS_MAX) {
+            long length = Math.min(leftBytes, free(kind).longest());
+            long offset = free(kind).take(length);
+            chunkOf(offset).mark(offset, length, true);
+            if (offset != 0) {
+                extents.add(new Span(offset, length));
+            }
+            leftBytes -= length;
+        }
+        return extents;
+    }
+
+    /// As [#allocateSeveral] for one short extent, for which the heap grows by a quarter of its usual chunk at most.
+    public List<Span> allocateSparingly(HeapKind kind, long minBytes) {
+        limitGrowth(Math.max(minBytes, chunkBytesMax / 4));
+        try {
+            return allocateSeveral(kind, minBytes, Math.max(minBytes, CHUNK_BYTES_MIN));
+        } finally {
+            limitGrowth(Long.MAX_VALUE);
+        }
+    }
+
+    /// Limits the length of the next chunks.
+    void limitGrowth(long bytesMax) {
+        growthBytesMax = bytesMax;
+    }
+
+    /// What is free in the chunks of a kind, or will be when leases have ended.
+    long slackBytes(HeapKind kind) {
+        return free(kind).bytes() + retiredBytes(kind);
+    }
+
+    long chunkBytesMax() {
+        return chunkBytesMax;
+    }
+
+    /// Has a chunk go back to the node as soon as it is empty, or lets it be used again.
+    void setYielding(HeapChunk chunk, boolean isYielding) {
+        chunk.isYielding = false;
+        setDraining(chunk, isYielding);
+        chunk.isYielding = isYielding;
+        recallResident();
+        offerIfUnused(chunk);
     }
 
     private long wanted(long min, long preferredBytes) {
@@ -276,7 +327,7 @@ public final class NodeHeap {
     private void grow(HeapKind kind, long min, long wanted) {
         long chunk = Math.clamp(Long.highestOneBit(Math.max(1, chunkBytes(kind))), CHUNK_BYTES_MIN, chunkBytesMax);
         Allocation space = null;
-        long size = Math.max(chunk, wanted);
+        long size = Math.min(growthBytesMax, Math.max(chunk, wanted));
         while (space == null && size >= min) {
             space = memory.allocate(size, new Use.HeapChunk(this, kind), account);
             size = size == min ? 0 : Math.max(min, NodeMemory.roundUp(size / 2));
@@ -471,7 +522,7 @@ public final class NodeHeap {
     }
 
     private void setDraining(HeapChunk chunk, boolean isDraining) {
-        if (chunk.isDraining != isDraining) {
+        if (chunk.isDraining != isDraining && !chunk.isYielding) {
             List<Span> spans = free(chunk).takeAll(chunk.space.offset(), chunk.end());
             chunk.isDraining = isDraining;
             spans.forEach(span -> free(chunk).add(span.offset(), span.lengthBytes()));
@@ -602,7 +653,7 @@ public final class NodeHeap {
         return Objects.requireNonNull(free.get(kind));
     }
 
-    private long chunkBytes(HeapKind kind) {
+    long chunkBytes(HeapKind kind) {
         return chunkBytes.getOrDefault(kind, 0L);
     }
 }

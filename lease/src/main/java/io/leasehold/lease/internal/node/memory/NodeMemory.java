@@ -5,6 +5,7 @@ import io.leasehold.lease.internal.node.memory.FreeRanges.Span;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumMap;
 import java.util.LinkedHashSet;
@@ -12,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -37,6 +39,7 @@ public final class NodeMemory {
     private final long generalBytes;
     private final Map<String, Pool> poolsByHint = new TreeMap<>();
     private final TreeMap<Long, Pool> poolsByOffset = new TreeMap<>();
+    private Consumer<Account> onAllocate = _ -> { };
     private long freedBytes;
     private long scrubbedBytes;
 
@@ -58,6 +61,23 @@ public final class NodeMemory {
             poolsByOffset.put(offset, pool);
             offset += size.totalBytes();
         }
+    }
+
+    /// Has `action` see each account that is charged.
+    void onAllocate(Consumer<Account> action) {
+        onAllocate = action;
+    }
+
+    /// The allocations that overlap `[start, end)`.
+    List<Allocation> within(long start, long end) {
+        List<Allocation> found = new ArrayList<>();
+        allocations.forEachOverlapping(start, end, found::add);
+        return found;
+    }
+
+    /// Where the zeroed range begins that ends at `offset`; `offset` if there is none.
+    long freeRunStart(long offset) {
+        return zeroed.startOfRangeEndingAt(offset);
     }
 
     /// The pools by their hints.
@@ -129,6 +149,7 @@ public final class NodeMemory {
         }
         Allocation allocation = new Allocation(offset, lengthBytes, reserved, use, account, threads, chance.nextLong());
         account.charge(allocation, 1);
+        onAllocate.accept(account);
         allocations.add(allocation);
         bytesByKind.merge(use.target().kind(), reserved, Long::sum);
         return allocation;

@@ -62,6 +62,11 @@ public final class Residence {
         guest = caller;
     }
 
+    /// Whether a request waits for its turn.
+    public boolean isAwaited() {
+        return serving.hasQueuedThreads();
+    }
+
     public void leave() {
         boolean collects = !isCollecting && blocks.hasBatch();
         isCollecting |= collects;
@@ -92,8 +97,18 @@ public final class Residence {
         }
     }
 
+    /// See [io.leasehold.lease.internal.resident.ResidentMemory#tryReserve].
+    public boolean tryReserve(HeapKind kind, int lengthBytes) {
+        long bytes = NodeMemory.roundUp(lengthBytes);
+        if (has(kind, bytes)) {
+            return true;
+        }
+        replenish(kind, bytes);
+        return has(kind, bytes);
+    }
+
     /// Asks the control thread for extents, and leaves the gate to it meanwhile.
-    void replenish(HeapKind kind, long bytes) {
+    private void replenish(HeapKind kind, long bytes) {
         Guest caller = requireGuest();
         long preferredBytes = blocks.nextExtentBytes();
         CountDownLatch supplied = new CountDownLatch(1);
@@ -130,7 +145,7 @@ public final class Residence {
         return guest;
     }
 
-    void noteLeak() {
+    public void noteLeak() {
         controlThread.execute(() -> heap.users().setGarbage(true));
     }
 

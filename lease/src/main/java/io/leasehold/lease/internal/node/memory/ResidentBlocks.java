@@ -79,7 +79,8 @@ final class ResidentBlocks {
 
     void retire(Allocation chunk, long offset, long bytes) {
         boolean isData = chunk.use() instanceof Allocation.Use.HeapChunk use && use.kind() == HeapKind.DATA;
-        if (!isData || chunk.isLeased() || isSweeping || bytes / GRANULE > WARM_GRANULES_MAX) {
+        boolean isYielding = chunk.chunk != null && chunk.chunk.isYielding;
+        if (!isData || isYielding || chunk.isLeased() || isSweeping || bytes / GRANULE > WARM_GRANULES_MAX) {
             retired.push(offset, bytes);
             return;
         }

@@ -1,5 +1,8 @@
 package io.leasehold.lease.internal.node.stream;
 
+import io.leasehold.lease.internal.ledger.Budget;
+import io.leasehold.lease.internal.ledger.Charge;
+import io.leasehold.lease.internal.ledger.Purpose;
 import io.leasehold.lease.internal.node.call.Tenant;
 import io.leasehold.lease.internal.protocol.StreamFrames;
 import io.leasehold.lease.internal.resident.GrowingBuffer;
@@ -29,6 +32,7 @@ final class ServedStream {
     private final Consumer<ServedStream> onDecided;
     private final GrowingBuffer in = new GrowingBuffer(USUAL_BYTES);
     private final GrowingBuffer out = new GrowingBuffer(USUAL_BYTES);
+    private final Charge buffers;
     private boolean awaitsAdmission;
     /// Whether the control thread has decided about the first request.
     private boolean isDecided;
@@ -46,6 +50,7 @@ final class ServedStream {
         this.tenant = tenant;
         this.clock = clock;
         this.onDecided = onDecided;
+        buffers = tenant.payer().charge(Purpose.CALLS, "");
     }
 
     /// Returns whether it has done anything.
@@ -56,7 +61,18 @@ final class ServedStream {
         }
         serveRequests();
         boolean _ = isWriting() && Outlined.test(ServedStream::write, this);
+        chargeBuffers();
         return true;
+    }
+
+    /// The session's own charge covers those of the usual size.
+    private void chargeBuffers() {
+        Budget budget = tenant.payer().budget();
+        long bytes = budget.arrayBytes(in.bytes().capacity()) + budget.arrayBytes(out.bytes().capacity())
+                - 2 * budget.arrayBytes(USUAL_BYTES);
+        if (bytes != buffers.bytes()) {
+            buffers.set(bytes);
+        }
     }
 
     private boolean read() throws IOException {
@@ -129,6 +145,9 @@ final class ServedStream {
     private boolean write() throws IOException {
         int count = stream.write(out.bytes().flip());
         out.bytes().compact();
+        if (buffers.bytes() > 0 && !tenant.payer().mayBuffer(buffers.bytes())) {
+            shrink();
+        }
         return count > 0;
     }
 
@@ -153,5 +172,10 @@ final class ServedStream {
     void shrink() {
         in.shrink();
         out.shrink();
+        chargeBuffers();
+    }
+
+    void releaseBuffers() {
+        buffers.close();
     }
 }

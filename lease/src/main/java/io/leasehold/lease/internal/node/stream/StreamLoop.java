@@ -211,6 +211,7 @@ final class StreamLoop {
         served.key = null;
         if (streams.remove(served)) {
             closeQuietly(served.stream);
+            served.releaseBuffers();
         }
     }
 

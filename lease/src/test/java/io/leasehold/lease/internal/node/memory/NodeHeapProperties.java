@@ -6,6 +6,8 @@ import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.HeapKind;
 import io.leasehold.lease.LeaseMode;
 import io.leasehold.lease.Quota;
+import io.leasehold.lease.internal.ledger.Budget;
+import io.leasehold.lease.internal.ledger.Ledger;
 import io.leasehold.lease.internal.node.memory.Allocation.Use;
 import io.leasehold.lease.internal.node.memory.FreeRanges.Span;
 import io.leasehold.lease.internal.protocol.ControlMessage.Range;
@@ -395,6 +397,6 @@ final class NodeHeapProperties {
     }
 
     private static Account account() {
-        return new Account("", Quota.UNLIMITED);
+        return new Account("", Quota.UNLIMITED, new Ledger(new Budget(1L << 40, Runnable::run, () -> 0)));
     }
 }

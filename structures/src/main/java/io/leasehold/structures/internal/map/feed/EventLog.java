@@ -2,7 +2,10 @@ package io.leasehold.structures.internal.map.feed;
 
 import com.google.common.collect.Iterators;
 import com.google.common.collect.Lists;
-import io.leasehold.structures.internal.handle.JavaHeapShare;
+import io.leasehold.lease.internal.ledger.Budget;
+import io.leasehold.lease.internal.ledger.Charge;
+import io.leasehold.lease.internal.ledger.Payer;
+import io.leasehold.lease.internal.ledger.Purpose;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -17,14 +20,18 @@ public final class EventLog {
     private static final int PAGE_BYTES = 256 << 10;
 
     private final long id;
-    private final JavaHeapShare share = new JavaHeapShare();
-    private final Deque<Event> events = new ArrayDeque<>();
+    private final Budget budget;
+    private final Charge charge;
+    private Deque<Event> events = new ArrayDeque<>();
+    private long bytes;
     private long last;
     /// So many events follow the last that readers can see.
     private long unpublished;
 
-    public EventLog(long id) {
+    public EventLog(long id, Payer payer, String structure) {
         this.id = id;
+        budget = payer.budget();
+        charge = payer.evictable(Purpose.EVENTS, structure, this::evict);
     }
 
     /// The number of the last event.
@@ -36,9 +43,41 @@ public final class EventLog {
     public synchronized void add(Event event) {
         unpublished++;
         events.addLast(event);
-        share.add(event.heapBytes());
-        while (!events.isEmpty() && (share.bytes() > BYTES_MAX || share.isExceeded())) {
-            share.add(-events.removeFirst().heapBytes());
+        bytes += event.heapBytes();
+        long change = chargeOf(event);
+        while (bytes > BYTES_MAX) {
+            change -= dropOldest();
+        }
+        charge.usage().note();
+        charge.add(change);
+        if (change > 0 && charge.mustShrink()) {
+            evict(change);
+        }
+    }
+
+    private long chargeOf(Event event) {
+        return event.heapBytes() + rounding(event.previous()) + rounding(event.value());
+    }
+
+    private long rounding(byte[] value) {
+        return budget.arrayBytes(value.length) - budget.arrayBytes(0) - value.length;
+    }
+
+    private long dropOldest() {
+        Event oldest = events.removeFirst();
+        bytes -= oldest.heapBytes();
+        return chargeOf(oldest);
+    }
+
+    private synchronized void evict(long wantedBytes) {
+        long freedBytes = 0;
+        while (freedBytes < wantedBytes && !events.isEmpty()) {
+            freedBytes += dropOldest();
+        }
+        charge.add(-freedBytes);
+        if (events.isEmpty()) {
+            // A deque never shrinks.
+            events = new ArrayDeque<>();
         }
     }
 
@@ -51,8 +90,7 @@ public final class EventLog {
     /// Drops all events, and counts so many further ones that it does not have.
     public synchronized void skip(long count) {
         last += count;
-        events.clear();
-        share.add(-share.bytes());
+        evict(Long.MAX_VALUE);
     }
 
     public synchronized EventPage read(Position after, boolean withValues) {
@@ -64,14 +102,14 @@ public final class EventLog {
         Iterators.advance(latest, (int) unpublished);
         List<Event> unread = Lists.newArrayList(Iterators.limit(latest, (int) (last - after.sequence())));
         List<Event> page = new ArrayList<>();
-        for (long bytes = 0; bytes < PAGE_BYTES && !unread.isEmpty(); bytes += page.getLast().heapBytes()) {
+        for (long pageBytes = 0; pageBytes < PAGE_BYTES && !unread.isEmpty(); pageBytes += page.getLast().heapBytes()) {
             page.add(withValues ? unread.removeLast() : unread.removeLast().withoutValues());
         }
         return new EventPage(new Position(id, after.sequence() + page.size()), unread.size(), false, page);
     }
 
     public synchronized void close() {
-        events.clear();
-        share.close();
+        evict(Long.MAX_VALUE);
+        charge.close();
     }
 }

@@ -1,5 +1,6 @@
 package io.leasehold.structures.internal.map.managed;
 
+import io.leasehold.lease.internal.ledger.Charge;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.SequencedMap;
@@ -11,8 +12,10 @@ import java.util.function.LongSupplier;
 final class LoadClaims {
     /// Further loaders wait for a place.
     private static final int CLAIMS_MAX = 4096;
+    private static final int CLAIM_BYTES = 112;
 
     private final LongSupplier clock;
+    private final Charge charge;
     /// The one that lapses first is at the front.
     private final SequencedMap<Long, Claim> claims = new LinkedHashMap<>();
     /// The tokens of the latest loads that have found nothing, for those who have waited for them.
@@ -22,7 +25,8 @@ final class LoadClaims {
     private record Claim(long token, long untilNanos) {
     }
 
-    LoadClaims(LongSupplier clock) {
+    LoadClaims(LongSupplier clock, Charge charge) {
+        this.charge = charge;
         this.clock = clock;
         // A token of the partition's previous node must not fit here.
         lastToken = clock.getAsLong() & (Long.MAX_VALUE >> 1);
@@ -38,6 +42,8 @@ final class LoadClaims {
             return false;
         }
         renew(hash, ++lastToken);
+        // Its tables never shrink, so it is charged for the most that it has had.
+        charge.set(Math.max(charge.bytes(), (long) (claims.size() + fruitless.size()) * CLAIM_BYTES));
         return true;
     }
 
@@ -69,5 +75,9 @@ final class LoadClaims {
 
     boolean wasFruitless(long token) {
         return fruitless.contains(token);
+    }
+
+    void close() {
+        charge.close();
     }
 }

@@ -1,12 +1,15 @@
 package io.leasehold.structures.internal.map.managed;
 
 import io.leasehold.lease.HeapKind;
+import io.leasehold.lease.internal.ledger.Charge;
+import io.leasehold.lease.internal.ledger.Purpose;
 import io.leasehold.lease.internal.resident.Declined;
 import io.leasehold.lease.internal.resident.ResidentMemory;
 import io.leasehold.structures.internal.map.feed.Event;
 import io.leasehold.structures.internal.map.layout.BlockBuffer;
 import io.leasehold.structures.internal.map.layout.MapTraits;
 import io.leasehold.structures.internal.map.resident.ResidentMap;
+import java.util.Objects;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
@@ -35,6 +38,9 @@ public final class ManagedMap {
     private final MapTraits traits;
     /// `null` unless it is a cache.
     private final @Nullable Eviction eviction;
+    /// Has the index of expiry, and of a cache all that it knows of its entries.
+    private final Charge charge;
+    private final ExpiryIndex expiries;
     private boolean hasMemory;
     /// What it has evicted for memory that has not come back, since when.
     private long reclaimedBytes;
@@ -51,9 +57,61 @@ public final class ManagedMap {
         this.memory = memory;
         this.map = map;
         traits = map.root().traits();
-        eviction = traits.isCache() ? new Eviction(traits) : null;
+        charge = traits.isCache() ? memory.payer().evictable(Purpose.CACHES, memory.name(), this::makeWay)
+                : memory.payer().charge(Purpose.EXPIRY, memory.name());
+        eviction = traits.isCache() ? new Eviction(traits, charge) : null;
+        expiries = new ExpiryIndex(memory, charge, this::removeExpired);
         events = new Publisher(memory, map.root());
-        claims = new LoadClaims(memory::nanos);
+        claims = new LoadClaims(memory::nanos, memory.payer().charge(Purpose.BOOKKEEPING, ""));
+        if (traits.isCache()) {
+            memory.chores().beCache(charge.usage(),
+                    (address, lengthBytes, lackingBytes) -> new Evacuation(memory, map, this, address, lengthBytes, lackingBytes));
+        }
+    }
+
+    /// Gives up some of the Java heap. It runs outside the engine.
+    private void makeWay(long bytes) {
+        boolean _ = memory.chores().run(() -> {
+            long goal = charge.bytes() - bytes;
+            while (charge.bytes() > goal && evictColdest() > 0) {
+                memory.pause();
+            }
+            map.trim();
+        });
+    }
+
+    /// Returns the length of the block that the cache has evicted; 0 if it is empty.
+    long evictColdest() {
+        long beforeBytes = Objects.requireNonNull(eviction).bytes();
+        eviction.chooseColdest();
+        evictVictims();
+        return beforeBytes - eviction.bytes();
+    }
+
+    /// Copies an entry's block into memory that is at hand, or else evicts the entry.
+    void move(long hash) {
+        map.anyKey(hash);
+        BlockBuffer stored = find(true);
+        if (stored != null) {
+            map.copyFound(stored.expiry());
+            boolean _ = (map.hasMemory() && tryChange(true)) || remove(hash, Event.Type.EVICTED);
+        }
+    }
+
+    void evict(long hash) {
+        boolean _ = remove(hash, Event.Type.EVICTED);
+    }
+
+    /// Whether a cache's entry has been read since it was written.
+    boolean wasRead(long hash) {
+        Eviction.Tracked entry = Objects.requireNonNull(eviction).peek(hash);
+        return entry != null && entry.wasRead;
+    }
+
+    private void removeExpired(long hash) {
+        boolean _ = remove(hash, Event.Type.EXPIRED);
+        map.mergeNowAndThen();
+        map.trim();
     }
 
     /// Removes the victims that an earlier write had to leave. It comes before a write sets its key, and declines it if they stay.
@@ -135,6 +193,7 @@ public final class ManagedMap {
         long deadline = deadlineOf(lifeNanos);
         long expiry = expiryOf(deadline);
         if (expiry != 0) {
+            requireRoomForExpiry();
             map.setExpiry(expiry);
         }
         if (!tryChange(fits)) {
@@ -180,8 +239,17 @@ public final class ManagedMap {
         return deadline != 0 && deadline - idle < 0 ? deadline : idle;
     }
 
+    /// A cache evicts for it instead.
+    private void requireRoomForExpiry() {
+        if (eviction == null && !memory.payer().mayStore(ExpiryIndex.ENTRY_BYTES) && !expiries.has(map.hash())) {
+            throw declined(Obstacle.NO_MEMORY, new Declined("the Java heap has no room for another time to live"));
+        }
+    }
+
     private void track(long deadline, long expiry) {
+        expiries.set(map.hash(), expiry);
         if (eviction != null) {
+            charge.usage().note();
             eviction.put(map.hash(), new Eviction.Tracked(map.made().blockBytes(), deadline, expiry));
         }
     }
@@ -221,6 +289,7 @@ public final class ManagedMap {
 
     private void noteGone(BlockBuffer block, Event.Type cause) {
         announceGone(block, cause);
+        expiries.forget(block.hash());
         if (eviction != null) {
             eviction.remove(block.hash());
         }
@@ -247,14 +316,21 @@ public final class ManagedMap {
     }
 
     void use(long hash) {
-        Eviction.Tracked entry = eviction == null ? null : eviction.use(hash);
+        if (eviction == null) {
+            return;
+        }
+        charge.usage().note();
+        Eviction.Tracked entry = eviction.use(hash);
         if (entry != null && entry.expiry != entry.deadline && entry.expiry - memory.nanos() < traits.afterAccessNanos()) {
             long expiry = expiryOf(entry.deadline);
             try {
                 // A report may have thousands of blocks copied.
                 memory.pause();
                 map.anyKey(hash);
-                entry.expiry = copy(expiry) ? expiry : entry.expiry;
+                if (copy(expiry)) {
+                    entry.expiry = expiry;
+                    expiries.set(hash, expiry);
+                }
             } catch (Declined _) {
                 // The next read tries again.
             }
@@ -265,6 +341,9 @@ public final class ManagedMap {
     boolean retime(long lifeNanos) {
         long deadline = deadlineOf(lifeNanos);
         long expiry = expiryOf(deadline);
+        if (expiry != 0) {
+            requireRoomForExpiry();
+        }
         if (!copy(expiry)) {
             return false;
         }
@@ -310,8 +389,7 @@ public final class ManagedMap {
 
     void close() {
         events.close();
-        if (eviction != null) {
-            eviction.close();
-        }
+        claims.close();
+        charge.close();
     }
 }

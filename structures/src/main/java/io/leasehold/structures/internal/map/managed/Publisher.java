@@ -25,7 +25,7 @@ final class Publisher {
     Publisher(ResidentMemory memory, MapRoot root) {
         this.memory = memory;
         watched = root.eventsAddress();
-        log = new EventLog(memory.nanos() ^ Long.reverse(root.address()));
+        log = new EventLog(memory.nanos() ^ Long.reverse(root.address()), memory.payer(), memory.name());
     }
 
     /// Whether events need the values of their blocks.

@@ -189,6 +189,15 @@ public final class ResidentMap {
         return Outlined.test(ResidentMap::lookUp, this) ? found : null;
     }
 
+    /// As [#find] without the value, for the entry whose block begins at `address`. It sets the key as [#anyKey] does.
+    public @Nullable BlockBuffer findAt(long address) {
+        if (memory.word(address) != firstWord) {
+            return null;
+        }
+        anyKey(memory.word(BlockBuffer.hashAddress(address)));
+        return find(false) != null && SlotWord.address(word) == address ? found : null;
+    }
+
     private boolean lookUp() {
         subtable = MapRoot.entrySubtable(directory.entry(hash));
         for (int hops = 0; !readPair(); hops++) {

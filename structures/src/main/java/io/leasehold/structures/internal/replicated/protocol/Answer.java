@@ -55,6 +55,8 @@ public sealed interface Answer {
     ///
     /// @param isLogged whether the command is in the log, so that other replicas apply it
     record Suspended(boolean isLogged, String reason) implements Answer {
+        /// The first byte of its encoding.
+        public static final int CODE = 9;
     }
 
     /// A number.
@@ -145,7 +147,7 @@ public sealed interface Answer {
             case 6 -> new Full();
             case 7 -> new Invalid(in.text());
             case Failed.CODE -> new Failed(in.bool(), in.text());
-            case 9 -> new Suspended(in.bool(), in.text());
+            case Suspended.CODE -> new Suspended(in.bool(), in.text());
             case 10 -> new Rewound();
             case 16 -> new Value(in.i64());
             case 17 -> new Data(in.bytes());
@@ -172,7 +174,7 @@ public sealed interface Answer {
             case Full _ -> out.u8(6);
             case Invalid invalid -> out.u8(7).text(invalid.detail);
             case Failed failed -> out.u8(Failed.CODE).bool(failed.mayHaveChanged).text(failed.detail);
-            case Suspended suspended -> out.u8(9).bool(suspended.isLogged).text(suspended.reason);
+            case Suspended suspended -> out.u8(Suspended.CODE).bool(suspended.isLogged).text(suspended.reason);
             case Rewound _ -> out.u8(10);
             case Support support -> out.u8(23).list(support.types, (each, type) -> each.list(type, Encoder::text))
                     .list(support.suspendedGroups, Encoder::i32);

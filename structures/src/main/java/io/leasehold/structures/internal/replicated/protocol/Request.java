@@ -70,6 +70,10 @@ public record Request(long cluster, int group, Body body, Premise premise) {
     public record Types() implements Body {
     }
 
+    /// Asks any node after 0.3.0 how much more it may store on its Java heap: `Value`.
+    public record HeapRoom() implements Body {
+    }
+
     /// Asks any node how it is: `Health`.
     public record Checkup() implements Body {
     }
@@ -135,6 +139,7 @@ public record Request(long cluster, int group, Body body, Premise premise) {
             case 17 -> new Page(in.i64(), in.i64());
             case 18 -> new OnLocks(LockRequest.decode(in));
             case 19 -> new Events(in.i32(), in.i64(), in.bool(), in.bool(), in.bool());
+            case 20 -> new HeapRoom();
             default -> throw Decoder.unknown("request", code);
         };
     }
@@ -157,6 +162,7 @@ public record Request(long cluster, int group, Body body, Premise premise) {
             case Query query -> out.u8(7).i32(query.slot).bool(query.trustsClocks).bytes(query.operation);
             case Types _ -> out.u8(8);
             case Checkup _ -> out.u8(9);
+            case HeapRoom _ -> out.u8(20);
             case Export export -> out.u8(16).i64(export.id).list(export.slots, Encoder::i32);
             case Events events ->
                 out.u8(19).i32(events.slot).i64(events.sequence).bool(events.withValues).bool(events.trustsClocks).bool(events.waits);

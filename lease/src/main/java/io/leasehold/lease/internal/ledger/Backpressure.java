@@ -1,0 +1,20 @@
+package io.leasehold.lease.internal.ledger;
+
+import io.leasehold.lease.CapacityException;
+
+/// Tells a call that found no room for the moment from one that never will. The control protocol has one reason for both, and released
+/// clients take no further one, so the words decide.
+public final class Backpressure {
+    private static final String WORDS = "that the node has left for calls";
+
+    private Backpressure() {
+    }
+
+    public static String describe(int payloadBytes) {
+        return "a payload of " + payloadBytes + " bytes exceeds the room " + WORDS + " on its Java heap; try again in a moment";
+    }
+
+    public static boolean isCauseOf(CapacityException refusal) {
+        return String.valueOf(refusal.getMessage()).contains(WORDS);
+    }
+}
