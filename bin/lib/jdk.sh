@@ -46,6 +46,22 @@ use_utf8_unless_told() {
   if [[ -z "${LC_ALL:-}${LC_CTYPE:-}" && "${LANG:-C}" =~ ^(C|POSIX)$ ]]; then export LC_CTYPE=C.UTF-8; fi
 }
 
+# without_java_environment COMMAND...: runs a JVM of our own, which must not take the ports and agents that are meant for the program.
+without_java_environment() { env -u JAVA_TOOL_OPTIONS -u JDK_JAVA_OPTIONS -u _JAVA_OPTIONS "$@"; }
+
+# node_memory_options JAVA... -- ARGUMENT...: prints the options for the Java heap of a node with these arguments.
+node_memory_options() {
+  local command=() given=" ${LEASEHOLD_JAVA_OPTS:-} ${JDK_JAVA_OPTIONS:-} ${JAVA_TOOL_OPTIONS:-} ${_JAVA_OPTIONS:-}"
+  while [[ "$1" != -- ]]; do command+=("$1") && shift; done
+  # A user's object type may ask for any amount. That suspends the object, and must not end all replicas at each replay.
+  if [[ -z "${LEASEHOLD_CLASS_PATH:-}" && ! "$given" =~ OnOutOfMemoryError ]]; then printf '%s ' -XX:+ExitOnOutOfMemoryError; fi
+  # A file of options may size the heap too.
+  if [[ ! "$given" =~ -Xm[xsn]|HeapSize|MaxRAM|\ @|VMOptionsFile ]]; then
+    without_java_environment "${command[@]}" -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:-UsePerfData \
+      io.leasehold.lease.NodeMain\$Heap "${@:2}" </dev/null 2>/dev/null | grep -x -e '-Xmx[0-9]*' || true
+  fi
+}
+
 # The JVM options of a node. With less inlining the optimising compiler needs far less time, which it takes from a new node's clients.
 # shellcheck disable=SC2034
 node_java_options="-XX:FreqInlineSize=60 -XX:InlineSmallCode=500"

@@ -3,7 +3,7 @@
 # `class_path`, and the array `java` with the command and our own options.
 # shellcheck disable=SC2154
 
-# use_aot_cache node|commands: adds the cache to `java`. If there is none yet, it has one made in the background for the next time.
+# use_aot_cache node|commands: adds the cache to `java`. Without an intact one, it has one made in the background for the next time.
 use_aot_cache() {
   local folder=${LEASEHOLD_CACHE_DIR-${CACHE_DIRECTORY:-${XDG_CACHE_HOME:-${HOME:-/dev/null}/.cache}/leasehold}} key cache
   # The JVM refuses to start with both kinds of archive.
@@ -15,7 +15,8 @@ use_aot_cache() {
   cache=$folder/$1-${key%% *}.aot
   # Cached machine code may not suit the processor of another host that shares the folder.
   java+=(-XX:+UnlockDiagnosticVMOptions -XX:-AOTAdapterCaching)
-  if [[ -O "$cache" ]]; then
+  # The JVM maps the file unchecked, and would crash at each start.
+  if [[ -O "$cache" && -r "$cache.sum" && "$(cksum <"$cache")" = "$(<"$cache.sum")" ]]; then
     # A JVM that cannot use the cache starts without it, and must not say so among the output.
     java+=("-XX:AOTCache=$cache" '-Xlog:aot*=off,cds*=off')
   else
@@ -25,15 +26,22 @@ use_aot_cache() {
 
 # make_aot_cache KIND FILE: the folder of an attempt keeps others away, and after a failure does so for a day, with the log.
 make_aot_cache() {
-  local work=$2.work
-  find "${2%/*}" -maxdepth 1 \( -name "$1-*.aot.work" -mtime +0 -o -name "$1-*.aot" -atime +30 \) -exec rm -rf {} +
+  local work=$2.work descriptor
+  # The training outlives the command, and must not keep its locks, pipes and sockets open.
+  for descriptor in /dev/fd/*; do
+    descriptor=${descriptor##*/}
+    if [[ "$descriptor" =~ ^[0-9]+$ ]] && ((descriptor > 2)); then eval "exec $descriptor>&-"; fi
+  done
+  find "${2%/*}" -maxdepth 1 \( -name "$1-*.aot.work" -mtime +0 -o \( -name "$1-*.aot" -o -name "$1-*.aot.sum" \) -atime +30 \) \
+    -exec rm -rf {} +
   mkdir "$work" || return 0
   # Systemd would take the readiness of the training's node for that of the real one.
   unset NOTIFY_SOCKET
   {
-    nice "${java[@]}" -XX:AOTMode=record "-XX:AOTConfiguration=$work/run" -cp "$class_path" \
+    without_java_environment nice "${java[@]}" -XX:AOTMode=record "-XX:AOTConfiguration=$work/run" -cp "$class_path" \
       io.leasehold.tools.TrainingMain "$1" "$work/data" &&
-      nice "${java[@]}" -XX:AOTMode=create "-XX:AOTConfiguration=$work/run" "-XX:AOTCache=$work/cache" -cp "$class_path" &&
-      sync "$work/cache" && mv "$work/cache" "$2"
+      without_java_environment nice "${java[@]}" -XX:AOTMode=create "-XX:AOTConfiguration=$work/run" "-XX:AOTCache=$work/cache" \
+        -cp "$class_path" &&
+      cksum <"$work/cache" >"$work/sum" && sync "$work/cache" "$work/sum" && mv -f "$work/sum" "$2.sum" && mv -f "$work/cache" "$2"
   } >"$work/log" 2>&1 && rm -rf "$work"
 }

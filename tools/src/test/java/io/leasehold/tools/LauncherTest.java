@@ -1,0 +1,78 @@
+package io.leasehold.tools;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.leasehold.lease.internal.settings.NodeSize;
+import io.leasehold.testsupport.Jvm;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+
+/// The launcher's functions, in bash.
+@EnabledOnOs(OS.LINUX)
+@Timeout(120)
+final class LauncherTest {
+    private static final Path CHECKOUT = Path.of("..").toAbsolutePath();
+    /// Stands for `java` in a training: it notes what it has inherited, and writes the cache that it is asked for.
+    private static final String TRAINER = """
+            #!/bin/bash
+            echo "options=${JAVA_TOOL_OPTIONS:-} lock=$(ls -l /proc/$$/fd | grep -c /lock)" >>"${0%/*}/inherited"
+            for word; do [[ $word != -XX:AOTCache=* ]] || echo trained >"${word#*=}"; done
+            """;
+
+    @TempDir
+    Path root;
+
+    private String bash(Map<String, String> environment, String script) throws Exception {
+        ProcessBuilder builder = new ProcessBuilder("bash", "-c",
+                "set -euo pipefail; source \"$0/bin/lib/jdk.sh\"; source \"$0/tools/dist/aot.sh\"; " + script, CHECKOUT.toString());
+        builder.environment().keySet().removeIf(name -> name.contains("JAVA_") || name.startsWith("LEASEHOLD_"));
+        builder.environment().putAll(environment);
+        Process process = builder.directory(root.toFile()).redirectErrorStream(true).start();
+        String output = new String(process.getInputStream().readAllBytes(), UTF_8);
+        assertThat(process.waitFor()).as(output).isZero();
+        return output.strip();
+    }
+
+    private String memoryOptions(String given, String arguments) throws Exception {
+        return bash(Map.of("LEASEHOLD_JAVA_OPTS", given, "JVM", Jvm.tool("java"), "JARS", Jvm.CLASS_PATH),
+                "node_memory_options \"$JVM\" -cp \"$JARS\" -- " + arguments);
+    }
+
+    @Test
+    void theHeapFollowsTheMemory_unlessOneIsGiven() throws Exception {
+        Files.writeString(root.resolve("node.conf"), "memory 64MiB\n");
+        assertThat(memoryOptions("", "--settings node.conf"))
+                .isEqualTo("-XX:+ExitOnOutOfMemoryError -Xmx" + NodeSize.here(64 << 20).heapBytes());
+        assertThat(memoryOptions("-Xmx1g", "--memory 64m")).isEqualTo("-XX:+ExitOnOutOfMemoryError");
+        assertThat(memoryOptions("-XX:-ExitOnOutOfMemoryError", "--settings <(cat node.conf)")).isEmpty();
+    }
+
+    /// Returns the command that a start would run, once its training has ended.
+    private String start() throws Exception {
+        return bash(Map.of("LEASEHOLD_CACHE_DIR", root.resolve("cache").toString(), "JAVA_TOOL_OPTIONS", "-Dport=9010"),
+                "home=$PWD jdk=$PWD class_path=none java=(\"$PWD/trainer\"); exec 7>lock; use_aot_cache node; wait; echo \"${java[*]}\"");
+    }
+
+    @Test
+    void aDamagedCacheCostsOneStart_andItsTrainingInheritsNothing() throws Exception {
+        Files.createDirectory(root.resolve("lib"));
+        Files.writeString(root.resolve("lib/a.jar"), "");
+        Files.writeString(root.resolve("lib/modules"), "");
+        assertThat(Files.writeString(root.resolve("trainer"), TRAINER).toFile().setExecutable(true)).isTrue();
+        assertThat(start()).doesNotContain("AOTCache");
+        Path cache = Path.of(start().replaceFirst(".*-XX:AOTCache=(\\S+).*", "$1"));
+
+        Files.writeString(cache, "damaged\n");
+        assertThat(start()).doesNotContain("AOTCache");
+        assertThat(start()).contains("AOTCache");
+        assertThat(cache).hasContent("trained");
+        assertThat(Files.readAllLines(root.resolve("inherited"))).hasSize(4).containsOnly("options= lock=0");
+    }
+}
