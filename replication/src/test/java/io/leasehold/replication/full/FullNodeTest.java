@@ -1,0 +1,233 @@
+package io.leasehold.replication.full;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.common.collect.Lists;
+import io.leasehold.lease.CapacityException;
+import io.leasehold.lease.LeaseException;
+import io.leasehold.lease.internal.ledger.Purpose;
+import io.leasehold.replication.full.Tenant.Kind;
+import io.leasehold.replication.full.Tenant.Shape;
+import io.leasehold.structures.Leasehold;
+import io.leasehold.testkit.Await;
+import io.leasehold.testkit.RunSeed;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.IntUnaryOperator;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/// A node in a process of its own is filled until it refuses. It must then serve reads and removals, restart whole, take data again, and
+/// stay within the size that it has announced.
+@EnabledOnOs(OS.LINUX)
+@Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+final class FullNodeTest {
+    private static final Duration LONG = Duration.ofSeconds(60);
+    private static final String G1 = "-XX:+UseG1GC";
+    private static final String SERIAL = "-XX:+UseSerialGC";
+
+    @TempDir
+    Path root;
+
+    record Plan(int nodes, String memory, List<String> options, List<Shape> shapes) {
+        /// The memory is so large that what lives on the heap runs out of that first.
+        static Plan of(String collector, Shape... shapes) {
+            boolean isOnHeap = Stream.of(shapes).allMatch(shape -> shape.kind() != Kind.QUEUE
+                    && (shape.kind() != Kind.MAP || (shape.expires() && (shape.hasEvents() || shape.replicas() > 0))));
+            return new Plan(1, isOnHeap ? "256m" : "48m", List.of("-Xmx96m", collector), List.of(shapes));
+        }
+    }
+
+    private static Shape shape(Kind kind, int keyBytes, int valueBytes, int replicas) {
+        return new Shape(kind, keyBytes, valueBytes, replicas, false, false);
+    }
+
+    static Stream<Plan> quickPlans() {
+        return Stream.of(Plan.of(G1, shape(Kind.WORK_QUEUE, 1, 530_000, 0), shape(Kind.WORK_QUEUE, 1, 530_000, 1),
+                        shape(Kind.SORTED_MAP, 8, 530_000, 1)),
+                Plan.of(SERIAL, new Shape(Kind.MAP, 1, 1, 1, true, true), new Shape(Kind.MAP, 1, 1, 0, true, true),
+                        new Shape(Kind.CACHE, 1, 1, 0, true, false), shape(Kind.WORK_QUEUE, 1, 1, 0)),
+                Plan.of(G1, shape(Kind.MAP, 100, 20_000, 0), shape(Kind.QUEUE, 1, 20_000, 1), shape(Kind.CACHE, 8, 20_000, 0),
+                        shape(Kind.PRIORITY_QUEUE, 1024, 1, 1), shape(Kind.GRAPH, 1024, 1, 1)));
+    }
+
+    /// Each kind by itself with its shortest and its longest items, and then mixtures.
+    static Stream<Plan> drawnPlans() {
+        Random random = new Random(RunSeed.value());
+        List<Plan> plans = new ArrayList<>();
+        for (Kind kind : Kind.values()) {
+            boolean isG1 = random.nextBoolean();
+            plans.add(Plan.of(isG1 ? G1 : SERIAL, draw(random, kind, _ -> 1)));
+            plans.add(Plan.of(isG1 ? SERIAL : G1, draw(random, kind, max -> max)));
+        }
+        List<Kind> mixed = Stream.of(Kind.values()).filter(kind -> kind != Kind.MANY_MAPS).toList();
+        for (int i = 0; i < 4; i++) {
+            plans.add(Plan.of(i % 2 == 0 ? G1 : SERIAL, Stream.generate(() -> draw(random, mixed.get(random.nextInt(mixed.size())),
+                    max -> (int) Math.pow(max, random.nextDouble()))).limit(4).toArray(Shape[]::new)));
+        }
+        plans.add(new Plan(3, "256m", List.of("-Xmx96m", G1), List.of(new Shape(Kind.MAP, 1, 1, 3, true, false),
+                shape(Kind.WORK_QUEUE, 1, 1000, 3), shape(Kind.SORTED_MAP, 8, 1000, 3))));
+        // The heap is the one that the launcher gives.
+        plans.add(new Plan(1, "512m", List.of("-Xmx1024m", G1), List.of(shape(Kind.MAP, 8, 64 << 20, 1))));
+        plans.add(new Plan(1, "512m", List.of("-Xmx1024m", SERIAL), List.of(shape(Kind.MAP, 8, 64 << 20, 0))));
+        return plans.stream();
+    }
+
+    private static Shape draw(Random random, Kind kind, IntUnaryOperator length) {
+        int replicas = kind.needsReplicas() || (kind != Kind.CACHE && random.nextBoolean()) ? 1 : 0;
+        return new Shape(kind, length.applyAsInt(kind.keyBytesMax), length.applyAsInt(kind.valueBytesMax), replicas, random.nextBoolean(),
+                random.nextBoolean());
+    }
+
+    @ParameterizedTest
+    @MethodSource("quickPlans")
+    void aFullNodeRefuses_andGoesOn(Plan plan) throws Exception {
+        try (SmallNodes nodes = new SmallNodes(root, plan.nodes, plan.memory, plan.options)) {
+            nodes.start();
+            List<Integer> added;
+            List<Long> sizes;
+            try (Leasehold client = nodes.connect("")) {
+                List<Tenant> tenants = open(client, plan);
+                added = fill(tenants);
+                sizes = tenants.stream().map(Tenant::size).toList();
+                for (int i = 0; i < tenants.size(); i++) {
+                    read(tenants.get(i), added.get(i));
+                }
+                renew(tenants, added, shape -> shape.replicas() == 0 && plan.shapes.stream().allMatch(one -> one.replicas() == 0));
+                nodes.assertAliveWithinTheirSize();
+            }
+            if (plan.shapes.stream().anyMatch(shape -> shape.replicas() > 0)) {
+                nodes.start();
+                checkAfterRestart(nodes, plan, added, sizes);
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @MethodSource("drawnPlans")
+    @Tag("long")
+    void soDoesOneWithAnyKindOrMixture(Plan plan) throws Exception {
+        aFullNodeRefuses_andGoesOn(plan);
+    }
+
+    private static void checkAfterRestart(SmallNodes nodes, Plan plan, List<Integer> added, List<Long> sizes) throws Exception {
+        try (Leasehold client = nodes.connect("")) {
+            List<Integer> kept = IntStream.range(0, added.size()).filter(i -> plan.shapes.get(i).replicas() > 0).boxed().toList();
+            List<Tenant> tenants = kept.stream().map(i -> Tenant.open(client, "s" + i, plan.shapes.get(i))).toList();
+            for (int i = 0; i < kept.size(); i++) {
+                assertThat(tenants.get(i).size()).isEqualTo(sizes.get(kept.get(i)));
+                read(tenants.get(i), added.get(kept.get(i)));
+            }
+            renew(tenants, kept.stream().map(added::get).toList(), _ -> true);
+            nodes.assertAliveWithinTheirSize();
+        }
+    }
+
+    private static List<Tenant> open(Leasehold client, Plan plan) {
+        return IntStream.range(0, plan.shapes.size()).mapToObj(i -> Tenant.open(client, "s" + i, plan.shapes.get(i))).toList();
+    }
+
+    private static List<Integer> range(int from, int count) {
+        return IntStream.range(from, from + count).boxed().toList();
+    }
+
+    /// Fills all in turn until each refuses, and a cache until it has taken three times what it holds. Returns what each has taken.
+    private static List<Integer> fill(List<Tenant> tenants) {
+        List<Integer> added = new ArrayList<>(Collections.nCopies(tenants.size(), 0));
+        Set<Integer> open = new TreeSet<>(range(0, tenants.size()));
+        while (!open.isEmpty()) {
+            for (int i : List.copyOf(open)) {
+                Tenant tenant = tenants.get(i);
+                try {
+                    tenant.add(range(added.get(i), tenant.batchItems()));
+                    added.set(i, added.get(i) + tenant.batchItems());
+                    if (tenant.hasEvicted() && added.get(i) > 3 * tenant.size()) {
+                        open.remove(i);
+                    }
+                } catch (CapacityException e) {
+                    assertThat(tenant.shape.kind()).as("%s", e).isNotEqualTo(Kind.CACHE);
+                    assertThat(added.get(i)).as("%s", e).isPositive();
+                    open.remove(i);
+                }
+            }
+        }
+        return added;
+    }
+
+    private static void read(Tenant tenant, int added) {
+        IntStream.of(0, added / 2, added - 1).forEach(tenant::read);
+        if (tenant.shape.kind() != Kind.CACHE) {
+            assertThat(tenant.size()).isBetween((long) added, (long) added + tenant.batchItems());
+        }
+    }
+
+    /// Removes half of each, and then has each take a batch.
+    private static void renew(List<Tenant> tenants, List<Integer> added, Predicate<Shape> isChosen) throws InterruptedException {
+        List<Integer> chosen = IntStream.range(0, tenants.size()).filter(i -> isChosen.test(tenants.get(i).shape)).boxed().toList();
+        for (int i : chosen) {
+            for (List<Integer> batch : Lists.partition(range(0, Math.ceilDiv(added.get(i), 2)), tenants.get(i).batchItems())) {
+                tenants.get(i).remove(batch);
+            }
+        }
+        for (int i : chosen) {
+            Await.until(LONG, tenants.get(i).shape + " takes data again", () -> {
+                try {
+                    tenants.get(i).add(List.of(0));
+                    return true;
+                } catch (CapacityException _) {
+                    return false;
+                }
+            });
+        }
+    }
+
+    private void assertDiesWithout(Purpose purpose, Shape shape) throws Exception {
+        try (SmallNodes nodes = new SmallNodes(root, 1, "256m", List.of("-Xmx64m", G1, SmallNodes.leavingOut(purpose)))) {
+            nodes.start();
+            Leasehold client = nodes.connect("");
+            CompletableFuture<Integer> ended = nodes.whenOneEnds();
+            Thread filler = Thread.ofVirtual().start(() -> {
+                try {
+                    List<Integer> _ = fill(List.of(Tenant.open(client, "s", shape)));
+                    ended.complete(0);
+                } catch (LeaseException | IllegalStateException _) {
+                    // The node has ended.
+                } catch (RuntimeException | AssertionError e) {
+                    ended.completeExceptionally(e);
+                }
+            });
+            assertThat(ended.get()).as("the status of a JVM that is out of memory").isEqualTo(3);
+            client.close();
+            filler.join();
+        }
+    }
+
+    @Test
+    void aNodeThatLeavesJobsOutOfItsLedgerFails() throws Exception {
+        assertDiesWithout(Purpose.JOBS, shape(Kind.WORK_QUEUE, 1, 10_000, 0));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"OBJECTS, SORTED_MAP, 10000, 1", "EXPIRY, MAP, 1, 0", "CACHES, CACHE, 1, 0"})
+    @Tag("long")
+    void soDoesOneThatLeavesAnotherChargeOut(Purpose purpose, Kind kind, int valueBytes, int replicas) throws Exception {
+        assertDiesWithout(purpose, new Shape(kind, 1, valueBytes, replicas, true, kind == Kind.MAP));
+    }
+}
