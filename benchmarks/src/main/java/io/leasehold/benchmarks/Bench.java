@@ -4,6 +4,7 @@ import io.leasehold.benchmarks.command.ArenaCommand;
 import io.leasehold.benchmarks.command.CacheCommand;
 import io.leasehold.benchmarks.command.EverydayCommand;
 import io.leasehold.benchmarks.command.FootprintCommand;
+import io.leasehold.benchmarks.command.GrowthCommand;
 import io.leasehold.benchmarks.command.ObjectsCommand;
 import io.leasehold.benchmarks.command.PeersCommand;
 import io.leasehold.benchmarks.command.PiecesCommand;
@@ -21,7 +22,7 @@ import picocli.CommandLine.Command;
 @Command(name = "bin/leasehold bench", mixinStandardHelpOptions = true,
         subcommands = {StructuresCommand.class, PeersCommand.class, ProtectionCommand.class, RecoveryCommand.class, ScalingCommand.class,
                 FootprintCommand.class, EverydayCommand.class, ReplicationCommand.class, YcsbCommand.class, PiecesCommand.class,
-                ObjectsCommand.class, ArenaCommand.class, CacheCommand.class},
+                ObjectsCommand.class, ArenaCommand.class, CacheCommand.class, GrowthCommand.class},
         description = "Measures Leasehold. The software fabric's figures say nothing about RDMA hardware, and only ratios within one run "
                 + "mean something.",
         exitCodeListHeading = "Exit status:%n",
