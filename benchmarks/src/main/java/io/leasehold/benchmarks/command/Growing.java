@@ -40,7 +40,8 @@ record Growing(String name, int divisor, Function<Leasehold, Subject> opener) {
             new Growing("work queue", 1, client -> ofJobs(client.workQueue("s", Codec.BYTES).timeout(TIMEOUT).open())),
             new Growing("replicated map with expiry", 2, client -> ofMap(maps(client, "s").replicas(1).timeToLive(DAY).open())),
             new Growing("replicated queue", 2, client -> ofQueue(client.queue("s", Codec.BYTES).replicas(1).timeout(TIMEOUT).open())),
-            new Growing("replicated work queue", 2, client -> ofJobs(client.workQueue("s", Codec.BYTES).replicas(1).timeout(TIMEOUT).open())),
+            new Growing("replicated work queue", 2, client -> ofJobs(client.workQueue("s", Codec.BYTES).replicas(1)
+                    .timeout(TIMEOUT).open())),
             new Growing("sorted map", 2, client -> ofMap(client.sortedMap("s", KeyOrder.INT, Codec.BYTES).replicas(1)
                     .timeout(TIMEOUT).open())),
             new Growing("priority queue", 5, Growing::ofRanks),
