@@ -82,6 +82,8 @@ final class WrongClockTest {
                 }
                 Await.until(LONG, "node 0 says why it is sick", () -> troubles(client, 0).contains("wall clock is 86400 s " + side));
                 Await.until(LONG, "another node leads", () -> TestCluster.leader(client, GROUP) != 0);
+                Await.until(LONG, "the client has reconnected to the others",
+                        () -> IntStream.of(1, 2).allMatch(node -> client.members().health(node).isPresent()));
                 assertThat(List.of(troubles(client, 1), troubles(client, 2))).containsOnly("[]");
                 error = error.negated();
             }
