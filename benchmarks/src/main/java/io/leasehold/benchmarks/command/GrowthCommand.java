@@ -104,8 +104,11 @@ public final class GrowthCommand implements Callable<Integer> {
                         memory <= MEMORY_RATIO_MAX && time <= TIME_RATIO_MAX ? Bar.Verdict.HOLDS : Bar.Verdict.FALLS_SHORT));
             }
         }
-        Reference.reachabilityFence(past);
-        return RunOptions.judge(targets, checks, System.out);
+        try {
+            return RunOptions.judge(targets, checks, System.out);
+        } finally {
+            Reference.reachabilityFence(past);
+        }
     }
 
     private static Filled fill(Growing kind, int count, Resources resources) throws IOException {
