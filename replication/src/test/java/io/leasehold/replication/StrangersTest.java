@@ -39,28 +39,24 @@ final class StrangersTest {
             try (DurableNode _ = DurableNode.start(cluster.options(0), root.resolve("stranger"), List.of());
                     Leasehold other = Leasehold.connect(cluster.addresses().getFirst())) {
                 other.counter("counter").timeout(TestCluster.LONG).replicas(1).open().set(2);
-                assertDown(cluster, sessions);
+                assertDown(cluster, sessions, "belongs to");
             }
             // Its other founders never come, so it has no id.
             try (DurableNode _ = DurableNode.start(cluster.options(0), root.resolve("founder"),
                     List.of(cluster.addresses().getFirst(), "127.0.0.1:" + Ports.unused(), "127.0.0.1:" + Ports.unused()))) {
-                assertNoneReconnects(sessions);
+                assertDown(cluster, sessions, "has not joined");
             }
             try (MemoryNode _ = MemoryNode.start(cluster.options(0))) {
-                assertDown(cluster, sessions);
+                assertDown(cluster, sessions, "belongs to");
             }
             cluster.start(0);
             assertThat(sessions).allMatch(session -> session.successor(TestCluster.LONG).isDurable());
         }
     }
 
-    private static void assertDown(TestCluster cluster, List<Session> running) {
+    private static void assertDown(TestCluster cluster, List<Session> running, String reason) {
         assertThatThrownBy(() -> cluster.connect().session().on(0)).isInstanceOf(NodeUnavailableException.class)
-                .hasMessageContaining("belongs to");
-        assertNoneReconnects(running);
-    }
-
-    private static void assertNoneReconnects(List<Session> running) {
+                .hasMessageContaining(reason);
         assertThat(Await.holdsWithin(SOME_ATTEMPTS,
                 () -> running.stream().anyMatch(session -> catchThrowable(() -> session.successor(Duration.ZERO)) == null))).isFalse();
     }

@@ -291,20 +291,19 @@ public final class Allegiance {
 
         @Override
         public void admit(Informant node) {
+            requireId(node);
             allegiance.learnFrom(node).objection().ifPresent(objection -> {
                 throw NodeUnavailableException.of(objection, null);
             });
         }
 
         /// A durable node without an id may be about to found another cluster, and it would not end the session then.
-        @Override
-        public void admitRestarted(Informant node) {
+        private void requireId(Informant node) {
             if (allegiance.id != 0 && node.offers(Feature.STANDING)) {
                 Standing standing = node.standing();
                 if (standing.isDurable() && standing.cluster() == 0) {
                     throw NodeUnavailableException.of("the node at " + node.address() + " has not joined a cluster yet", null);
                 }
-                admit(node);
             }
         }
 

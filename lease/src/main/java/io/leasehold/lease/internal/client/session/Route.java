@@ -21,8 +21,4 @@ public interface Route {
     /// As [#admit], and after it, if the client had lost this very run of the node. The cluster may have gone on without it meanwhile.
     default void readmit(Informant node, int number) {
     }
-
-    /// As [#admit], and after it, if the client had lost another run of the node.
-    default void admitRestarted(Informant node) {
-    }
 }

@@ -306,8 +306,6 @@ public final class SessionLife {
             }
             if (next.epoch() == ended.epoch()) {
                 address.readmit(next, next.node());
-            } else {
-                address.admitRestarted(next);
             }
             if (next.epoch() == ended.epoch() && ended.state().isUnreachable()) {
                 Fence.endSession(device, next.state().node(), ended.hello(), options);
