@@ -8,12 +8,11 @@ import io.leasehold.lease.internal.resident.GrowingBuffer;
 import io.leasehold.lease.internal.resident.Outlined;
 import io.leasehold.lease.internal.resident.ResidentMemory;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The way of one session to the resident engines, whichever link its calls take. Thread-safe.
@@ -90,6 +89,12 @@ public final class Tenant implements Entrance {
 
     @Nullable Tenancy find(long allocation) {
         Tenancy[] all = tenancies;
+        int index = indexIn(all, allocation);
+        return index < all.length && all[index].heap.id() == allocation ? all[index] : null;
+    }
+
+    /// Where the tenancy of a heap is, or belongs.
+    private static int indexIn(Tenancy[] all, long allocation) {
         int low = 0;
         int high = all.length;
         while (low < high) {
@@ -100,7 +105,7 @@ public final class Tenant implements Entrance {
                 high = middle;
             }
         }
-        return low < all.length && all[low].heap.id() == allocation ? all[low] : null;
+        return low;
     }
 
     List<Tenancy> tenancies() {
@@ -108,11 +113,14 @@ public final class Tenant implements Entrance {
     }
 
     void add(Tenancy added) {
-        tenancies = Stream.concat(Stream.of(tenancies), Stream.of(added)).sorted(Comparator.comparingLong(each -> each.heap.id()))
-                .toArray(Tenancy[]::new);
+        List<Tenancy> all = new ArrayList<>(tenancies());
+        all.add(indexIn(tenancies, added.heap.id()), added);
+        tenancies = all.toArray(Tenancy[]::new);
     }
 
     void remove(Tenancy removed) {
-        tenancies = Stream.of(tenancies).filter(each -> !each.equals(removed)).toArray(Tenancy[]::new);
+        List<Tenancy> all = new ArrayList<>(tenancies());
+        all.remove(indexIn(tenancies, removed.heap.id()));
+        tenancies = all.toArray(Tenancy[]::new);
     }
 }
