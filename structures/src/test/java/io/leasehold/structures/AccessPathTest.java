@@ -120,6 +120,14 @@ final class AccessPathTest {
     }
 
     @Test
+    void anEarlyHandleCallsAsSoonAsAnotherHasConnectedTheStream() {
+        Leasehold client = client(Deployment.WRITER);
+        var early = client.map("early", Codec.LONG, Codec.LONG).open();
+        client.map("busy", Codec.LONG, Codec.LONG).path(AccessPath.CALLS).open().put(1L, 1L);
+        assertThat(roundTrips(key -> early.put(key, key))).isEqualTo(1);
+    }
+
+    @Test
     void overSharedMemoryAHandleThatOnlyReadsDoesSoOneSidedly() {
         try (Deployment shared = new Deployment(1, Link.SHARED_MEMORY)) {
             Session session = shared.connect(Deployment.WRITER);

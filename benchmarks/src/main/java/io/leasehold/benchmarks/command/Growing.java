@@ -19,7 +19,6 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntConsumer;
 import java.util.function.IntFunction;
-import java.util.stream.IntStream;
 
 /// What `bench growth` multiplies: the items of one structure, or structures.
 ///
@@ -28,8 +27,6 @@ record Growing(String name, int divisor, Function<Leasehold, Subject> opener) {
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
     private static final Duration DAY = Duration.ofDays(1);
     private static final byte[] VALUE = new byte[100];
-    /// A handle makes its first 16 operations one-sidedly, which is slower over TCP.
-    private static final int FIRST_USES = 20;
 
     static final List<Growing> ALL = List.of(
             new Growing("map", 1, client -> ofMap(maps(client, "s").open())),
@@ -67,7 +64,7 @@ record Growing(String name, int divisor, Function<Leasehold, Subject> opener) {
     private static Subject ofMany(IntFunction<Map<Integer, byte[]>> opener) {
         Map<Integer, Map<Integer, byte[]>> all = new ConcurrentHashMap<>();
         IntConsumer use = item -> all.computeIfAbsent(item, opener::apply).put(0, VALUE);
-        return new Subject(1, items -> items.forEach(item -> IntStream.range(0, FIRST_USES).forEach(_ -> use.accept(item))), use);
+        return new Subject(1, items -> items.forEach(use::accept), use);
     }
 
     private static Subject ofQueue(RemoteQueue<byte[]> queue) {

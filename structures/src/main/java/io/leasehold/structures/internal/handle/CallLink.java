@@ -206,13 +206,16 @@ public final class CallLink {
         int lanes;
         /// Threads may overwrite each other's updates, which only moves a change of path.
         int readsLeft;
+        /// Whether it skips operations only to spare the session a connection.
+        volatile boolean awaitsStream;
 
         Route(LeasedMemory memory, ResidentCaller caller) {
             this.memory = memory;
             this.caller = caller;
             hasEngine = caller.hasEngine();
             isShortcut = isForced() || (path == AccessPath.AUTOMATIC && caller.hasStream());
-            skipped = new AtomicInteger(caller.isStreaming() ? 0 : OPERATIONS_BEFORE_OPEN);
+            awaitsStream = !caller.isStreaming();
+            skipped = new AtomicInteger(awaitsStream ? OPERATIONS_BEFORE_OPEN : 0);
             callsAllReads = isForced() || memory.rootHeap().prefersCalls();
         }
 
@@ -223,7 +226,7 @@ public final class CallLink {
                 }
                 readsLeft = writes ? READS_AFTER_WRITE : Math.max(0, readsLeft - operations);
             }
-            if (!isForced() && skipped.get() > 0 && skipped.addAndGet(-operations) >= 0) {
+            if (!isForced() && skipped.get() > 0 && !(awaitsStream && caller.isStreaming()) && skipped.addAndGet(-operations) >= 0) {
                 return false;
             }
             if (handle.get() == 0 && !isForced() && opening.tryAcquire()) {
@@ -243,6 +246,7 @@ public final class CallLink {
         private void open() {
             try {
                 if (handle.get() == 0) {
+                    awaitsStream = false;
                     skipped.set(0);
                     byte[] request = ByteBuffer.allocate(2 + description.length).put(StructureCalls.VERSION).put(StructureCalls.OPEN)
                             .put(description).array();
