@@ -43,8 +43,12 @@ final class MemoryReturnTest {
     }
 
     private static RemoteHashMap<Integer, byte[]> map(Session session, String name) {
+        return builder(session, name).open();
+    }
+
+    private static MapBuilder<Integer, byte[]> builder(Session session, String name) {
         return Leasehold.on(session).map(name, Codec.INT, Codec.BYTES).unpartitioned()
-                .options(MapOptions.defaults().withGroupsPerSubtable(8).withTimeout(LONG)).open();
+                .options(MapOptions.defaults().withGroupsPerSubtable(8).withTimeout(LONG));
     }
 
     private static byte[] value(int key) {
@@ -135,11 +139,12 @@ final class MemoryReturnTest {
         }
     }
 
-    /// Four sessions end together under their open handles, as when their process is killed.
+    /// Four sessions end together under their open handles, as when their process is killed. Only one-sided writers hold memory.
     private static void writeAndDie(Deployment deployment) {
         List<Session> dying = Stream.generate(() -> deployment.connect(Deployment.WRITER)).limit(4).toList();
-        var maps = dying.stream().map(session -> map(session, "map")).toList();
-        var queues = dying.stream().map(session -> RemoteQueue.open(session, "queue", Codec.BYTES)).toList();
+        var maps = dying.stream().map(session -> builder(session, "map").path(AccessPath.ONE_SIDED).open()).toList();
+        var queues = dying.stream().map(session -> Leasehold.on(session).queue("queue", Codec.BYTES).path(AccessPath.ONE_SIDED).open())
+                .toList();
         for (int write = 0; write < 1_600; write++) {
             maps.get(write % 4).set(write % 16, value(write % 16));
             queues.get(write % 4).add(value(write));
