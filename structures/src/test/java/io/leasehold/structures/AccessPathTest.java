@@ -128,6 +128,16 @@ final class AccessPathTest {
     }
 
     @Test
+    void manyHandlesThatAreHardlyUsedConnectTheStreamTogether() {
+        Leasehold client = client(Deployment.WRITER);
+        var early = client.map("early", Codec.LONG, Codec.LONG).open();
+        for (long map = 0; map < 17; map++) {
+            client.map("map" + map, Codec.LONG, Codec.LONG).open().put(1L, 1L);
+        }
+        assertThat(roundTrips(key -> early.put(key, key))).isEqualTo(1);
+    }
+
+    @Test
     void overSharedMemoryAHandleThatOnlyReadsDoesSoOneSidedly() {
         try (Deployment shared = new Deployment(1, Link.SHARED_MEMORY)) {
             Session session = shared.connect(Deployment.WRITER);

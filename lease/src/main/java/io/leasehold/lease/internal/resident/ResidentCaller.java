@@ -11,11 +11,15 @@ public interface ResidentCaller extends Caller {
     /// Whether the node has a resident engine.
     boolean hasEngine();
 
+    /// Whether the node is of a later release than 0.3.0.
+    boolean isCurrent();
+
     /// Whether calls of the engine travel on a stream, over TCP or shared memory.
     boolean hasStream();
 
-    /// Whether that stream is connected now.
-    boolean isStreaming();
+    /// Counts operations that could be calls, and returns whether the session has that stream connected, or has had enough of them to
+    /// connect it.
+    boolean isWorthTheStream(int operations);
 
     /// Runs `work` on the calling thread in place of the engine, and passes on what it throws. The memory is valid only meanwhile.
     ///

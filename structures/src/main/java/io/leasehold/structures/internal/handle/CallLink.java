@@ -32,8 +32,6 @@ import org.jspecify.annotations.Nullable;
 /// reports. The exception is the [required][#required] link of a structure that only the node writes.
 public final class CallLink {
     private static final System.Logger LOG = System.getLogger(CallLink.class.getName());
-    /// The first call may have to connect, so a handle that is hardly used makes none, unless another has connected.
-    private static final int OPERATIONS_BEFORE_OPEN = 16;
     private static final int OPERATIONS_AFTER_DECLINE = 16;
     private static final int OPERATIONS_AFTER_REFUSAL = 256;
     /// Over shared memory so many reads after a write are calls too. Mixing the two paths would keep two threads of the node polling.
@@ -112,6 +110,11 @@ public final class CallLink {
     /// Whether the attachment ever calls, and its node knows the operations that 0.2.0 lacks.
     public boolean hasEngine() {
         return route != null && route.hasEngine;
+    }
+
+    /// Whether the attachment ever calls, and its node knows the operations that 0.3.0 lacks.
+    public boolean isCurrent() {
+        return route != null && route.caller.isCurrent();
     }
 
     /// Whether the node has a handle for the attachment now.
@@ -197,7 +200,7 @@ public final class CallLink {
         final boolean isShortcut;
         final boolean callsAllReads;
         /// How many operations are still to run one-sidedly.
-        final AtomicInteger skipped;
+        final AtomicInteger skipped = new AtomicInteger();
         /// The node's number for the handle; 0 for none.
         final AtomicLong handle = new AtomicLong();
         final Semaphore opening = new Semaphore(1);
@@ -206,16 +209,14 @@ public final class CallLink {
         int lanes;
         /// Threads may overwrite each other's updates, which only moves a change of path.
         int readsLeft;
-        /// Whether it skips operations only to spare the session a connection.
-        volatile boolean awaitsStream;
+        /// Whether it has not yet tried a call, for which the session may have to connect.
+        volatile boolean awaitsStream = true;
 
         Route(LeasedMemory memory, ResidentCaller caller) {
             this.memory = memory;
             this.caller = caller;
             hasEngine = caller.hasEngine();
             isShortcut = isForced() || (path == AccessPath.AUTOMATIC && caller.hasStream());
-            awaitsStream = !caller.isStreaming();
-            skipped = new AtomicInteger(awaitsStream ? OPERATIONS_BEFORE_OPEN : 0);
             callsAllReads = isForced() || memory.rootHeap().prefersCalls();
         }
 
@@ -226,7 +227,8 @@ public final class CallLink {
                 }
                 readsLeft = writes ? READS_AFTER_WRITE : Math.max(0, readsLeft - operations);
             }
-            if (!isForced() && skipped.get() > 0 && !(awaitsStream && caller.isStreaming()) && skipped.addAndGet(-operations) >= 0) {
+            if (!isForced() && (awaitsStream ? !caller.isWorthTheStream(operations)
+                    : skipped.get() > 0 && skipped.addAndGet(-operations) >= 0)) {
                 return false;
             }
             if (handle.get() == 0 && !isForced() && opening.tryAcquire()) {

@@ -12,16 +12,21 @@ import io.leasehold.lease.internal.resident.ResidentMemory;
 import io.leasehold.lease.internal.time.SystemClock;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /// The ways on which a session calls its node. Each connects when it is first used. Thread-safe.
 public final class SessionCalls {
+    /// A session that is hardly used is done sooner without a further connection.
+    private static final int OPERATIONS_BEFORE_STREAM = 16;
+
     private final Connector connector;
     private final CallChannel channel;
     private final CallStream stream;
     private final LongAdder directCalls = new LongAdder();
+    private final AtomicLong deferred = new AtomicLong();
 
     /// Creates them.
     ///
@@ -84,13 +89,18 @@ public final class SessionCalls {
         }
 
         @Override
+        public boolean isCurrent() {
+            return connector.isOffered(Feature.HEAP_USE);
+        }
+
+        @Override
         public boolean hasStream() {
             return hasStream;
         }
 
         @Override
-        public boolean isStreaming() {
-            return stream.isConnected();
+        public boolean isWorthTheStream(int operations) {
+            return stream.isConnected() || deferred.addAndGet(operations) > OPERATIONS_BEFORE_STREAM;
         }
 
         @Override
