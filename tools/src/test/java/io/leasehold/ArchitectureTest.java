@@ -64,7 +64,7 @@ final class ArchitectureTest {
                     "client.session"),
             "structures", List.of("retry", "memory", "value", "async", "events", "memory.leased", "handle", "replicated.protocol",
                     "replicated", "type", "map.layout", "map.state", "map.resize", "map.resident", "map.feed", "map.managed",
-                    "map.partition", "map", "map.view", "queue.layout",
+                    "map.partition", "map", "map.load", "map.view", "queue.layout",
                     "queue", "bytes", "counter", "lock", "sorted", "work", "arena", "inventory", "backup", "provider"));
 
     private static final JavaClasses CLASSES =

@@ -306,6 +306,9 @@ final class Provider implements CallProvider, StreamHandler, IncomingStreams.Ser
             }
         }
         return switch (request.body()) {
+            case Request.Propose(Command command) when command.operation() instanceof Operation.Configure change -> change.isQuery()
+                    ? proposer.settings(slot, spec)
+                    : proposer.isUpgraded() ? proposer.propose(command, spec, call.bytes()) : now(Request.NOT_UPGRADED);
             case Request.Propose(Command command) -> proposer.propose(command, spec, call.bytes());
             case Request.Await await -> proposer.await(slot, await.forRoom());
             case Request.Events events ->
@@ -329,7 +332,7 @@ final class Provider implements CallProvider, StreamHandler, IncomingStreams.Ser
         }
         if (body instanceof Request.Propose(Command command) && command.operation() instanceof Operation.Invoke invoke) {
             int bytes = call.bytes();
-            Answer refusal = objects.refusal(spec, invoke.operation(), () -> isFull(call, invoke, bytes));
+            Answer refusal = objects.refusal(spec, invoke.operation(), () -> isFull(call, invoke, bytes), proposer::isUpgraded);
             return refusal != null ? now(refusal) : proposer.propose(command, spec, bytes);
         }
         if (body instanceof Request.Propose(Command command) && command.operation() instanceof Operation.Load load) {

@@ -171,6 +171,8 @@ final class StoppedMembers {
             Instant time = replay(group, stored, machine);
             contents.slots().stream().sorted()
                     .forEach(slot -> adoptIfUnlisted(new Place(group, slot), Objects.requireNonNull(contents.find(slot)).spec()));
+            structures.replaceAll((_, one) -> Optional.of(one.places().getFirst()).filter(place -> place.group() == group)
+                    .map(place -> contents.find(place.slot())).map(held -> one.with(held.spec())).orElse(one));
             Image image = machine.export(places().filter(place -> place.group() == group).map(Place::slot).toList());
             try {
                 spool.add(group, time, machine.timeMicros(), image::writeTo);

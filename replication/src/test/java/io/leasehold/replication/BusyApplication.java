@@ -107,7 +107,7 @@ final class BusyApplication {
     }
 
     static RemoteCache<Integer, String> cache(Leasehold client, Duration timeout) {
-        return client.cache("cache", Codec.INT, Codec.UTF_8).maximumSize(100).timeout(timeout).open();
+        return client.cache("cache", Codec.INT, Codec.UTF_8).maximumSize(100).timeout(timeout).failIfLost().open();
     }
 
     private static void hold(Leasehold durable, Leasehold single) throws InterruptedException {

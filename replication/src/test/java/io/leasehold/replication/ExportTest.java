@@ -162,7 +162,7 @@ final class ExportTest {
             assertThat(isOpen).isFalse();
 
             BackupClient backups = Backups.of(guest, TestCluster.LONG);
-            Structure object = backups.create(new Spec(Spec.Kind.OBJECT, "ledger", Spec.signature(new Ledger()), 0, 0), 1);
+            Structure object = backups.create(new Spec(Spec.Kind.OBJECT, "ledger", Spec.signature(new Ledger()), 0, 0), 1, 0);
             assertThatThrownBy(() -> backups.load(object, 0, new byte[128])).isInstanceOf(AccessDeniedException.class);
         }
     }

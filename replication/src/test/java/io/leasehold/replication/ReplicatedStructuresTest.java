@@ -137,7 +137,7 @@ final class ReplicatedStructuresTest {
                 "is a map, not a queue", client.queue("taken", Codec.LONG)::open,
                 "nothing was destroyed", () -> client.destroyQueue("taken"),
                 "exists without replicas", map("volatile").replicas(3)::open,
-                "capacity", client.queue("bounded", Codec.LONG).capacity(4)::open,
+                "delivery", client.queue("bounded", Codec.LONG).acknowledged(LONG)::open,
                 "has 8 bytes, not 16", client.memory("short", 16)::open,
                 "recreateIfLost", map("taken").recreateIfLost()::open);
         refusals.forEach((message, call) -> assertThatIllegalArgumentException().isThrownBy(call).withMessageContaining(message));

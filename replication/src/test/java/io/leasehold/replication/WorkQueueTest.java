@@ -21,6 +21,7 @@ import io.leasehold.rdma.Link;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.Delivery;
 import io.leasehold.structures.Job;
+import io.leasehold.structures.JobWorker;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.WorkQueueBuilder;
 import io.leasehold.structures.internal.value.ArrayCodec;
@@ -31,7 +32,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.Semaphore;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
@@ -190,13 +194,91 @@ final class WorkQueueTest {
     @ValueSource(booleans = {false, true})
     void badInputChangesNothing(boolean replicates) {
         var queue = builder(replicates, Codec.BYTES).maxDeliveries(3).open();
-        assertThatIllegalArgumentException().isThrownBy(() -> builder(replicates, Codec.BYTES).maxDeliveries(4).open())
-                .withMessageContaining("maxDeliveries 3");
+        assertThatIllegalArgumentException().isThrownBy(builder(replicates, Codec.INT).maxDeliveries(4)::open).withMessageContaining("int");
         assertThatIllegalArgumentException().isThrownBy(() -> queue.addAll(List.of(new byte[1], new byte[(1 << 20) + 1])));
         assertThatIllegalArgumentException().isThrownBy(() -> queue.add(new byte[1], Duration.ofSeconds(Long.MAX_VALUE)));
         assertThatThrownBy(() -> client.destroyObject(name))
                 .isInstanceOf(replicates ? IllegalArgumentException.class : NoSuchNameException.class);
         assertThat(queue.counts().total()).isZero();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aPoisonJobKillsOnlyItself(boolean replicates) throws InterruptedException {
+        var queue = builder(replicates, Codec.INT).visibility(DAY).maxDeliveries(3).open();
+        queue.addAll(IntStream.range(0, 10).boxed().toList());
+        List<Integer> done = new ArrayList<>();
+        while (done.size() + queue.counts().deadLetters() < 10) {
+            boolean hasDied = false;
+            for (Job<Integer> job : queue.receive(10, SHORT)) {
+                hasDied |= job.value() == 2;
+                if (hasDied) {
+                    job.renew(Duration.ofMillis(1));
+                } else if (job.acknowledge()) {
+                    done.add(job.value());
+                }
+            }
+        }
+        assertThat(queue.deadLetters().map(job -> job.value() + ": " + job.reason().orElseThrow()))
+                .containsExactly("2: its last delivery was not acknowledged");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aJobIsCancelledByItsId_andADeadLetterHasItsReason(boolean replicates) throws InterruptedException {
+        var queue = builder(replicates, Codec.INT).visibility(DAY).maxDeliveries(1).open();
+        List<Long> ids = List.of(queue.submit(0), queue.submit(1), queue.submit(2), queue.submit(3), queue.submit(4, DAY));
+        List<Job<Integer>> held = queue.receive(3, LONG);
+        assertThat(held).map(Job::id).isEqualTo(ids.subList(0, 3));
+        assertThat(Stream.of(0, 3, 3, 4).map(i -> queue.cancel(ids.get(i)))).containsExactly(false, true, false, true);
+
+        held.get(0).reject("é".repeat(1000));
+        held.get(1).release(DAY, "no such customer");
+        held.get(2).reject();
+        assertThat(queue.deadLetters().map(job -> job.reason().orElseThrow())).startsWith("é".repeat(256), "no such customer").hasSize(3);
+        assertThat(queue.cancel(ids.get(2))).isTrue();
+        queue.redriveAll();
+        assertThat(queue.scan()).hasSize(2).allMatch(job -> job.reason().isEmpty());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aWorkerRenewsWhileAJobRuns_andStopsGracefully(boolean replicates) throws InterruptedException {
+        var queue = builder(replicates, Codec.UTF_8).visibility(Duration.ofSeconds(2)).maxDeliveries(1).open();
+        queue.addAll(List.of("bad", "slow"));
+        Semaphore finish = new Semaphore(0);
+        List<String> begun = new CopyOnWriteArrayList<>();
+        JobWorker worker = queue.work(1, job -> {
+            begun.add(job.value());
+            Preconditions.checkState(!job.value().equals("bad"), "it is bad");
+            finish.acquire();
+        });
+        Await.until(LONG, "the slow job runs", () -> begun.size() == 2);
+        queue.add("later", Duration.ofSeconds(3));
+        Await.until(LONG, "more than the visibility timeout has passed", () -> queue.counts().ready() == 1);
+
+        Thread stopper = Thread.ofPlatform().start(() -> worker.stop(LONG));
+        Await.until(LONG, "it waits for the job", () -> stopper.getState() == Thread.State.TIMED_WAITING);
+        finish.release();
+        stopper.join();
+
+        assertThat(worker.whenEnded()).isCompleted();
+        assertThat(queue.scan().map(job -> job.value() + job.deliveries() + job.reason().orElse("")))
+                .containsExactly("bad1java.lang.IllegalStateException: it is bad", "later0");
+    }
+
+    @Test
+    void aWorkerReleasesWhatOutlastsItsGrace_andEndsWithItsQueue() {
+        var queue = builder(false, Codec.INT).visibility(DAY).open();
+        queue.add(1);
+        JobWorker worker = queue.work(2, _ -> new CountDownLatch(1).await());
+        Await.until(LONG, "the job runs", () -> queue.counts().inFlight() == 1);
+        assertThat(worker.stop(SHORT)).isFalse();
+        Await.until(LONG, "the job is back", () -> queue.counts().ready() == 1);
+
+        JobWorker next = queue.work(1, _ -> { });
+        client.destroyWorkQueue(name);
+        assertThatThrownBy(next.whenEnded()::join).hasCauseInstanceOf(NoSuchNameException.class);
     }
 
     @Test

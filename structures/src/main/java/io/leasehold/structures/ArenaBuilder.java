@@ -3,6 +3,7 @@ package io.leasehold.structures;
 import com.google.common.base.Preconditions;
 import com.google.common.base.Utf8;
 import io.leasehold.lease.AccessPolicy;
+import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.structures.internal.arena.FaultHandler;
 import io.leasehold.structures.internal.arena.Frames;
 import io.leasehold.structures.internal.arena.MappedFrames;
@@ -14,6 +15,7 @@ import io.leasehold.structures.internal.arena.PrivateFrames;
 import io.leasehold.structures.internal.arena.ReplicatedStore;
 import io.leasehold.structures.internal.arena.Store;
 import io.leasehold.structures.internal.arena.TemporaryStore;
+import io.leasehold.structures.internal.inventory.Inventory;
 import io.leasehold.structures.internal.type.HandleSettings;
 import io.leasehold.structures.internal.type.Opener;
 import java.time.Duration;
@@ -30,6 +32,7 @@ public final class ArenaBuilder {
     private final Opener opener;
     private final Consumer<RemoteArena> onOpen;
     private @Nullable String name;
+    private boolean mustExist;
     private long residentBytes = 64 << 20;
     private HandleSettings settings = HandleSettings.of("ArenaBuilder.timeout");
     private @Nullable Consumer<? super Throwable> onFaultFailure;
@@ -85,6 +88,12 @@ public final class ArenaBuilder {
         return this;
     }
 
+    /// See [MapBuilder#mustExist].
+    public ArenaBuilder mustExist() {
+        mustExist = true;
+        return this;
+    }
+
     /// Opens the arena, and creates a named one if there is none.
     ///
     /// @throws io.leasehold.lease.LeaseConflictException if another opener has it until the timeout
@@ -93,6 +102,10 @@ public final class ArenaBuilder {
     /// @throws UnsupportedOperationException if native pointers were asked for and the system has no userfaultfd
     public RemoteArena open() {
         Preconditions.checkArgument(name != null || settings.replicas() == 0, "an arena with replicas needs a name");
+        Preconditions.checkArgument(name != null || !mustExist, "an arena that must exist needs a name");
+        if (name != null && mustExist && new Inventory(opener).describe(name).isEmpty()) {
+            throw NoSuchNameException.of("there is no arena '" + name + "'", null);
+        }
         int residentPages = (int) (residentBytes / Pages.BYTES);
         Frames frames = onFaultFailure == null ? new PrivateFrames(residentPages) : MappedFrames.open();
         // What has to be closed if the next step fails.

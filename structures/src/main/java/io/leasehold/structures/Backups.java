@@ -62,6 +62,11 @@ public final class Backups {
         return new StructureInfo(new Inventory.Found(found, structure.replicas(), structure.places().size(), 0, false));
     }
 
+    /// The entries of a cache, with the times that they would live if they were read all the while.
+    public static Stream<RemoteHashMap.Scanned<byte[], byte[]>> entriesOf(RemoteCache<byte[], byte[]> cache) {
+        return cache.scanWithDeadlines();
+    }
+
     /// The jobs of a work queue as a dump holds them.
     public static Stream<byte[]> piecesOf(RemoteWorkQueue<byte[]> queue, InstantSource clock) {
         return queue.scan().map(job -> job.element.toPiece(micros(clock)));

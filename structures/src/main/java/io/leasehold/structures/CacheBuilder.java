@@ -2,36 +2,42 @@ package io.leasehold.structures;
 
 import com.google.common.base.Preconditions;
 import com.google.common.collect.Range;
+import io.leasehold.structures.internal.handle.Share;
 import io.leasehold.structures.internal.map.CacheType;
-import io.leasehold.structures.internal.map.layout.MapTraits;
+import io.leasehold.structures.internal.map.MapStore;
+import io.leasehold.structures.internal.map.UnreplicatedMap;
+import io.leasehold.structures.internal.map.layout.CacheSettings;
+import io.leasehold.structures.internal.map.load.Loads;
 import io.leasehold.structures.internal.map.state.MapCodecs;
 import io.leasehold.structures.internal.type.HandleSettings;
+import io.leasehold.structures.internal.type.Opener;
 import java.time.Duration;
 import java.util.Objects;
 
 /// Opens a cache of a [Leasehold] client. Not thread-safe.
 ///
-/// A cache stores its bound and its two expiry times. If the caller sets none of them, an existing cache is opened as it is; otherwise
-/// all must match. The default bound is 64 MiB.
+/// A cache stores its bound and its two expiry times. An opener that may write changes those that it states, for all handles, and leaves
+/// the others as they are. A new cache has a bound of 64 MiB and no expiry, unless its creator states others.
 ///
 /// @param <K> the keys
 /// @param <V> the values
 public final class CacheBuilder<K, V> {
-    private static final long DEFAULT_BYTES = 64 << 20;
-
     private final Leasehold client;
     private final String name;
     private final MapCodecs<K, V> codecs;
+    private Opener opener;
     private MapOptions options = MapOptions.defaults();
     private AccessPath path = AccessPath.AUTOMATIC;
     private HandleSettings settings = HandleSettings.DEFAULT.recreating();
     private long maximumSize;
     private long maximumBytes;
-    private long afterWriteNanos;
-    private long afterAccessNanos;
+    private long afterWriteNanos = CacheSettings.UNSTATED;
+    private long afterAccessNanos = CacheSettings.UNSTATED;
+    private long refreshNanos;
 
     CacheBuilder(Leasehold client, String name, Codec<K> keys, Codec<V> values) {
         this.client = client;
+        opener = client.opener;
         this.name = Objects.requireNonNull(name, "name");
         codecs = MapCodecs.of(Objects.requireNonNull(keys, "keys"), Objects.requireNonNull(values, "values"));
     }
@@ -61,9 +67,29 @@ public final class CacheBuilder<K, V> {
     }
 
     /// Has an entry expire when it was neither read nor written for so long, or up to a sixteenth longer. A one-sided read counts once it
-    /// is reported, after about 20 ms, and not at all if the report is lost.
+    /// is reported, after about 20 ms.
     public CacheBuilder<K, V> expireAfterAccess(Duration time) {
         afterAccessNanos = nanos("expireAfterAccess", time);
+        return this;
+    }
+
+    /// Takes a stored [#expireAfterWrite] away. Entries keep the times that they have.
+    public CacheBuilder<K, V> neverExpireAfterWrite() {
+        afterWriteNanos = 0;
+        return this;
+    }
+
+    /// Takes a stored [#expireAfterAccess] away.
+    public CacheBuilder<K, V> neverExpireAfterAccess() {
+        afterAccessNanos = 0;
+        return this;
+    }
+
+    /// Has a read with a loader start that loader in the background if the entry was written so long ago, and return the old value
+    /// meanwhile. One caller of all processes refreshes an entry. A write during the refresh wins, `null` removes the entry, and an
+    /// exception is logged and leaves it. This is a setting of the handle, and the cache does not store it.
+    public CacheBuilder<K, V> refreshAfterWrite(Duration time) {
+        refreshNanos = nanos("refreshAfterWrite", time);
         return this;
     }
 
@@ -91,20 +117,31 @@ public final class CacheBuilder<K, V> {
         return this;
     }
 
-    /// Has the handle fail when the cache is destroyed, or is lost with a restarted node. By default it goes on with an empty one.
+    /// Has a failure of the cache be one of the call. The handle then throws when the cache is destroyed or lost with a restarted node,
+    /// and no loader [stands in][RemoteCache#get(Object, java.util.function.Function)] for it. By default it goes on with an empty cache.
     public CacheBuilder<K, V> failIfLost() {
         settings = HandleSettings.DEFAULT;
         return this;
     }
 
+    /// See [MapBuilder#mustExist].
+    public CacheBuilder<K, V> mustExist() {
+        opener = client.opener.existingOnly();
+        return this;
+    }
+
     /// Opens the cache, and creates it if there is none. The client closes the handle unless the caller does so first.
     ///
-    /// @throws IllegalArgumentException if the cache exists with other codecs or settings, or a node is of 0.2.0 or older
+    /// @throws IllegalArgumentException if the cache exists with other codecs, or a node is too old for it or for what this builder asks
     public RemoteCache<K, V> open() {
-        boolean isBounded = maximumSize > 0 || maximumBytes > 0;
-        MapTraits traits = new MapTraits(true, maximumSize, isBounded ? maximumBytes : DEFAULT_BYTES, afterWriteNanos, afterAccessNanos);
-        RemoteCache<K, V> cache = new RemoteCache<>(name,
-                CacheType.TYPE.open(client.opener, name, codecs, options, path, traits, isBounded || traits.expires(), settings));
+        CacheSettings stated = new CacheSettings(maximumSize, maximumBytes, afterWriteNanos, afterAccessNanos);
+        Share<MapStore<K, V>> share = CacheType.TYPE.open(opener, name, codecs, options, path, stated, settings).after(store -> {
+            if (refreshNanos > 0) {
+                ((UnreplicatedMap<K, V>) store).requireCurrentNodes("cannot refresh entries");
+            }
+        });
+        RemoteCache<K, V> cache = new RemoteCache<>(name, share,
+                new Loads<>(name, share, client.flights, !settings.recreates(), refreshNanos));
         // A program may keep only the map.
         client.own(cache.asMap());
         return cache;

@@ -1,6 +1,7 @@
 package io.leasehold.structures;
 
 import io.leasehold.rdma.internal.shared.InternalApi;
+import io.leasehold.structures.internal.value.EvolvingCodec;
 import java.lang.foreign.MemorySegment;
 import java.util.List;
 import java.util.Map;
@@ -60,29 +61,45 @@ public interface Codec<T> {
     /// application share a structure. It takes the types that [#ofRecord] takes, and its name depends only on the record's simple name.
     ///
     /// Components are matched by name. One that is not stored becomes an empty `Optional`, collection or array, zero, `false`, or else
-    /// `null`. One that the record lacks is skipped, and so **is lost if the value is written back**. Decoding a component that was stored
-    /// with another type throws an [IllegalArgumentException] that names it.
+    /// `null`. One that the record lacks is skipped. A map's `compute`, `merge` and `replace` keep it, or throw
+    /// [IllegalArgumentException] if they would lose it with an element of a collection; `put` replaces the whole value. Decoding a
+    /// component that was stored with another type throws an [IllegalArgumentException] that names it.
     ///
-    /// Maps refuse this codec for their keys, because the bytes of a value differ between releases.
+    /// Maps refuse this codec for their keys, because the bytes of a value differ between releases. A priority queue or a graph refuses
+    /// a release with another shape.
     ///
     /// @throws IllegalArgumentException naming the component that cannot be stored, or the package that its module must open
     static <R extends Record> Codec<R> ofEvolvingRecord(Class<R> type) {
-        return RecordForms.evolvingCodecOf(type);
+        return RecordForms.evolvingCodecOf(type, false);
+    }
+
+    /// As [#ofEvolvingRecord], with the same name, but sets and maps keep their order. Equal values may then have different bytes.
+    @InternalApi
+    static <R extends Record> Codec<R> ofOrderedRecord(Class<R> type) {
+        return RecordForms.evolvingCodecOf(type, true);
+    }
+
+    /// Returns `next` with the components of `stored` that the codec's records lack.
+    ///
+    /// @throws IllegalArgumentException if it cannot tell where they belong
+    @InternalApi
+    static byte[] keepUnknown(Codec<?> codec, byte[] stored, byte[] next) {
+        return codec instanceof EvolvingCodec evolving ? evolving.keepUnknown(stored, next) : next;
     }
 
     /// A codec for lists without `null`. Decoded lists are unmodifiable.
     static <E> Codec<List<E>> listOf(Codec<E> elements) {
-        return StandardCodecs.Evolving.inherit(Form.of(elements).list().toCodec(), elements);
+        return StandardCodecs.Evolving.inherit(Form.of(elements).list(), elements);
     }
 
     /// A codec for sets without `null`. It sorts the elements by their bytes, so equal sets have equal bytes.
     static <E> Codec<Set<E>> setOf(Codec<E> elements) {
-        return StandardCodecs.Evolving.inherit(Form.of(elements).set().toCodec(), elements);
+        return StandardCodecs.Evolving.inherit(Form.of(elements).set(), elements);
     }
 
     /// A codec for maps without `null`. It sorts the entries by their bytes, so equal maps have equal bytes.
     static <K, V> Codec<Map<K, V>> mapOf(Codec<K> keys, Codec<V> values) {
-        return StandardCodecs.Evolving.inherit(Form.of(keys).mapTo(Form.of(values)).toCodec(), keys, values);
+        return StandardCodecs.Evolving.inherit(Form.of(keys).mapTo(Form.of(values)), keys, values);
     }
 
     /// The codecs of the boxes, strings, numbers and times that a record may hold, by their classes.

@@ -5,6 +5,7 @@ import io.leasehold.structures.internal.memory.LittleEndian;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.charset.StandardCharsets;
+import org.jspecify.annotations.Nullable;
 
 /// Where the reader of [Codec#of] takes the parts of a value from, in the order in which they were put. For one thread.
 ///
@@ -14,6 +15,10 @@ public final class CodecInput {
     private long position;
     /// How many records are being read.
     int depth;
+    /// Whether a record has had a component that its reader lacks.
+    boolean hasUnknown;
+    /// Where the elements of the next sets and maps belong; see [CodecOutput#moves].
+    @Nullable CodecInput moves;
 
     CodecInput(MemorySegment from) {
         this.from = from;
@@ -74,6 +79,16 @@ public final class CodecInput {
             }
         }
         throw new IllegalArgumentException("a size has more than 5 bytes");
+    }
+
+    /// An input that goes on from here by itself.
+    CodecInput fork() {
+        return new CodecInput(from.asSlice(position));
+    }
+
+    byte[] take(int count) {
+        skip(count);
+        return lastTaken(count);
     }
 
     void skip(int count) {

@@ -4,6 +4,8 @@ import io.leasehold.structures.internal.memory.LittleEndian;
 import java.lang.foreign.MemorySegment;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /// Where the writer of [Codec#of] puts the parts of a value; numbers are little-endian. For one thread.
 public final class CodecOutput {
@@ -12,6 +14,8 @@ public final class CodecOutput {
     private int size;
     /// How many records are being written.
     int depth;
+    /// Unless it is `null`, each set and map notes here how far each of its elements lies from its place in the order of their bytes.
+    @Nullable List<Integer> moves;
 
     CodecOutput() {
     }

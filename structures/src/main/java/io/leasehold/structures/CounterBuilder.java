@@ -1,6 +1,7 @@
 package io.leasehold.structures;
 
 import io.leasehold.structures.internal.type.HandleSettings;
+import io.leasehold.structures.internal.type.Opener;
 import java.time.Duration;
 import java.util.Objects;
 
@@ -8,10 +9,12 @@ import java.util.Objects;
 public final class CounterBuilder {
     private final Leasehold client;
     private final String name;
+    private Opener opener;
     private HandleSettings settings = HandleSettings.of("CounterBuilder.timeout");
 
     CounterBuilder(Leasehold client, String name) {
         this.client = client;
+        opener = client.opener;
         this.name = Objects.requireNonNull(name, "name");
     }
 
@@ -47,10 +50,16 @@ public final class CounterBuilder {
         return this;
     }
 
+    /// See [MapBuilder#mustExist].
+    public CounterBuilder mustExist() {
+        opener = client.opener.existingOnly();
+        return this;
+    }
+
     /// Opens the counter, and creates it with the value 0 if there is none. The client closes the handle unless the caller does so first.
     ///
     /// @throws IllegalArgumentException if the name is that of a map or a queue
     public RemoteAtomicLong open() {
-        return client.own(new RemoteAtomicLong(client.opener, name, settings));
+        return client.own(new RemoteAtomicLong(opener, name, settings));
     }
 }

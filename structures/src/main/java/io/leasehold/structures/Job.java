@@ -1,6 +1,7 @@
 package io.leasehold.structures;
 
 import com.google.common.base.Preconditions;
+import io.leasehold.lease.CapacityException;
 import io.leasehold.structures.internal.work.Element;
 import io.leasehold.structures.internal.work.WorkOperation;
 import io.leasehold.structures.internal.work.WorkResult;
@@ -9,6 +10,8 @@ import io.leasehold.structures.internal.work.WorkStore;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /// One delivery from a [RemoteWorkQueue], or a job that a scan has seen. Thread-safe.
 ///
@@ -18,14 +21,19 @@ import java.util.List;
 ///
 /// @param <E> the value
 public final class Job<E> {
+    private static final System.Logger LOG = System.getLogger(Job.class.getName());
+
     final WorkStore.Target queue;
     final Element element;
     private final Codec<E> codec;
     private final long id;
     /// 0 if it comes from a scan.
     private final long receipt;
+    private final @Nullable String reason;
+    private volatile boolean isSettled;
 
-    Job(WorkStore.Target queue, Codec<E> codec, WorkResult.Found found, long receipt) {
+    Job(WorkStore.Target queue, Codec<E> codec, WorkResult.Found found, long receipt, @Nullable String reason) {
+        this.reason = reason;
         this.queue = queue;
         this.codec = codec;
         this.receipt = receipt;
@@ -58,6 +66,11 @@ public final class Job<E> {
         return element.isDead();
     }
 
+    /// Why it is a dead letter: what its consumer has said, or else how it became one. Nodes of 0.3.0 tell no reason.
+    public Optional<String> reason() {
+        return Optional.ofNullable(reason);
+    }
+
     /// Removes the job for good.
     public boolean acknowledge() {
         return settle(WorkOperation.Verdict.ACKNOWLEDGE, 0);
@@ -74,14 +87,32 @@ public final class Job<E> {
         return settle(WorkOperation.Verdict.RELEASE, WorkShape.micros(delay));
     }
 
+    /// As [#release(Duration)]. If that makes the job a dead letter, it gets the reason as by [#reject(String)].
+    public boolean release(Duration delay, String reason) {
+        return settle(WorkOperation.Verdict.RELEASE, WorkShape.micros(delay), reason);
+    }
+
     /// Restarts the visibility timeout.
     public boolean renew() {
-        return settle(WorkOperation.Verdict.RENEW, 0);
+        return run(step(WorkOperation.Verdict.RENEW, 0));
+    }
+
+    /// Holds the job for `time` from now, which may be more or less than the visibility timeout.
+    ///
+    /// @throws UnsupportedOperationException if a node is of 0.3.0
+    public boolean renew(Duration time) {
+        Preconditions.checkArgument(time.isPositive(), "the time %s is not positive; release the job instead", time);
+        return run(step(WorkOperation.Verdict.EXTEND, WorkShape.micros(time)));
     }
 
     /// Makes the job a dead letter now, whatever deliveries it has left.
     public boolean reject() {
         return settle(WorkOperation.Verdict.REJECT, 0);
+    }
+
+    /// As [#reject()], with the first 512 bytes of a [reason][#reason()]. A node that is full, or of 0.3.0, takes it without one.
+    public boolean reject(String reason) {
+        return settle(WorkOperation.Verdict.REJECT, 0, reason);
     }
 
     /// Puts the job, usually a dead letter, at the end of the queue with a delivery count of 0.
@@ -90,7 +121,36 @@ public final class Job<E> {
     }
 
     private boolean settle(WorkOperation.Verdict verdict, long delayMicros) {
-        return ((WorkResult.Done) queue.run(new WorkOperation.Settle(verdict, delayMicros, List.of(receipt())), true)).count() > 0;
+        WorkOperation.Settle step = step(verdict, delayMicros);
+        isSettled = true;
+        return run(step);
+    }
+
+    private boolean settle(WorkOperation.Verdict verdict, long delayMicros, String why) {
+        WorkOperation explained = new WorkOperation.Explain(step(verdict, delayMicros), Element.reasonOf(why));
+        isSettled = true;
+        try {
+            if (queue.run(explained, true) instanceof WorkResult.Done(int count)) {
+                return count > 0;
+            }
+        } catch (CapacityException | UnsupportedOperationException _) {
+            // Settling must work on any node.
+        }
+        LOG.log(System.Logger.Level.WARNING, "the node cannot keep why job {0} has failed: {1}", String.valueOf(id), why);
+        return settle(verdict, delayMicros);
+    }
+
+    private WorkOperation.Settle step(WorkOperation.Verdict verdict, long delayMicros) {
+        return new WorkOperation.Settle(verdict, delayMicros, List.of(receipt()));
+    }
+
+    private boolean run(WorkOperation.Settle step) {
+        return ((WorkResult.Done) queue.run(step, true)).count() > 0;
+    }
+
+    /// Whether the consumer has begun to give the delivery up.
+    boolean isSettled() {
+        return isSettled;
     }
 
     WorkOperation.Receipt receipt() {

@@ -14,19 +14,25 @@ import io.leasehold.rdma.Tls;
 import io.leasehold.rdma.internal.shared.InternalApi;
 import io.leasehold.structures.internal.bytes.MemoryType;
 import io.leasehold.structures.internal.counter.CounterType;
+import io.leasehold.structures.internal.handle.Share;
 import io.leasehold.structures.internal.inventory.Inventory;
 import io.leasehold.structures.internal.inventory.StructureTypes;
 import io.leasehold.structures.internal.map.CacheType;
 import io.leasehold.structures.internal.map.MapType;
+import io.leasehold.structures.internal.map.load.Flights;
 import io.leasehold.structures.internal.queue.QueueType;
+import io.leasehold.structures.internal.replicated.ObjectStore;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
 import io.leasehold.structures.internal.retry.Retry;
 import io.leasehold.structures.internal.retry.SystemSources;
 import io.leasehold.structures.internal.retry.TimeLimit;
+import io.leasehold.structures.internal.sorted.ElementShape;
 import io.leasehold.structures.internal.sorted.GraphType;
+import io.leasehold.structures.internal.sorted.KeyedOperation;
 import io.leasehold.structures.internal.sorted.ObjectKind;
 import io.leasehold.structures.internal.sorted.PriorityQueueType;
 import io.leasehold.structures.internal.sorted.SortedMapType;
+import io.leasehold.structures.internal.sorted.SortedResult;
 import io.leasehold.structures.internal.type.Description;
 import io.leasehold.structures.internal.type.Opener;
 import io.leasehold.structures.internal.work.WorkQueueType;
@@ -59,6 +65,7 @@ public final class Leasehold implements AutoCloseable {
     private static final long EMBEDDED_BYTES = 256 << 20;
 
     final Opener opener;
+    final Flights flights = new Flights();
     /// Closes what the client owns besides its handles, such as its session and an embedded node.
     private final Runnable closeRest;
     /// Weak keys compare by reference, which a map's own `equals` does not, and let go of handles that the program has dropped.
@@ -110,8 +117,8 @@ public final class Leasehold implements AutoCloseable {
         return new Leasehold(openerOf(() -> session).joiningCluster(), () -> { });
     }
 
-    /// Returns a client on the same session, for a tool that must not bring back what another client has just destroyed. Opening a map,
-    /// cache, queue or counter without replicas throws [NoSuchNameException] if there is none. Closing it closes only its own handles.
+    /// Returns a client on the same session, for a tool that must not bring back what another client has just destroyed. Opening a
+    /// structure throws [NoSuchNameException] if there is none. Closing it closes only its own handles.
     @InternalApi
     public Leasehold existingOnly() {
         return new Leasehold(opener.existingOnly(), () -> { });
@@ -167,13 +174,18 @@ public final class Leasehold implements AutoCloseable {
     /// Begins to open the [RemotePriorityQueue] `name`.
     public <E> ObjectBuilder<RemotePriorityQueue<E>> priorityQueue(String name, Codec<E> elements) {
         return new ObjectBuilder<>(this, ObjectKind.PRIORITY_QUEUE.withKeys(name, elements),
-                store -> new RemotePriorityQueue<>(own(new ReplicatedObject<>(store, new PriorityQueueType())), elements));
+                store -> new RemotePriorityQueue<>(keyed(store, new PriorityQueueType(), elements, PriorityQueueType.Verb.TOP), elements));
     }
 
     /// Begins to open the [RemoteGraph] `name`.
     public <V> ObjectBuilder<RemoteGraph<V>> graph(String name, Codec<V> vertices) {
         return new ObjectBuilder<>(this, ObjectKind.GRAPH.withKeys(name, vertices),
-                store -> new RemoteGraph<>(own(new ReplicatedObject<>(store, new GraphType())), vertices));
+                store -> new RemoteGraph<>(keyed(store, new GraphType(), vertices, GraphType.Verb.SAMPLE), vertices));
+    }
+
+    private <V> ReplicatedObject<KeyedOperation<V>, SortedResult> keyed(Share<ObjectStore> store,
+            ObjectType<?, KeyedOperation<V>, SortedResult> type, Codec<?> elements, V sample) {
+        return own(new ReplicatedObject<>(store.after(opened -> ElementShape.require(opened, elements, type, sample)), type));
     }
 
     /// Begins to open a [RemoteArena]. The client closes it, and so flushes it, unless the caller does so first.
@@ -291,7 +303,9 @@ public final class Leasehold implements AutoCloseable {
         List<AutoCloseable> all = new ArrayList<>();
         locks.values().forEach(lock -> all.add(lock::close));
         // A stream of the set itself would fail if another thread opened a handle now.
-        new ArrayList<>(handles).stream().sorted(Comparator.comparing(handle -> !(handle instanceof RemoteQueue))).forEach(all::add);
+        // Running jobs may need any other handle.
+        new ArrayList<>(handles).stream().sorted(Comparator.comparing((AutoCloseable handle) -> !(handle instanceof RemoteWorkQueue))
+                .thenComparing(handle -> !(handle instanceof RemoteQueue))).forEach(all::add);
         // A replicated arena flushes through its share.
         all.addAll(arenas);
         opener.shares().addClosers(all);

@@ -3,6 +3,7 @@ package io.leasehold.structures;
 import com.google.common.base.Preconditions;
 import io.leasehold.structures.internal.map.MapType;
 import io.leasehold.structures.internal.type.HandleSettings;
+import io.leasehold.structures.internal.type.Opener;
 import java.time.Duration;
 import java.util.Objects;
 
@@ -19,10 +20,12 @@ public final class MapBuilder<K, V> {
     private AccessPath path = AccessPath.AUTOMATIC;
     private long expectedSize;
     private boolean wantsEvents;
+    private Opener opener;
     private HandleSettings settings = HandleSettings.DEFAULT;
 
     MapBuilder(Leasehold client, String name, Codec<K> keys, Codec<V> values) {
         this.client = client;
+        opener = client.opener;
         this.name = Objects.requireNonNull(name, "name");
         this.keys = Objects.requireNonNull(keys, "keys");
         this.values = Objects.requireNonNull(values, "values");
@@ -112,11 +115,18 @@ public final class MapBuilder<K, V> {
         return this;
     }
 
+    /// Has `open` throw [io.leasehold.lease.NoSuchNameException] if there is no such structure. The handle never creates one, also not
+    /// after a loss.
+    public MapBuilder<K, V> mustExist() {
+        opener = client.opener.existingOnly();
+        return this;
+    }
+
     /// Opens the map, and creates it if there is none. The client closes the handle unless the caller does so first.
     ///
     /// @throws IllegalArgumentException if the map exists with other codecs
     public RemoteHashMap<K, V> open() {
         return client.own(new RemoteHashMap<>(name,
-                MapType.TYPE.open(client.opener, name, keys, values, options, path, expectedSize, wantsEvents, settings)));
+                MapType.TYPE.open(opener, name, keys, values, options, path, expectedSize, wantsEvents, settings)));
     }
 }

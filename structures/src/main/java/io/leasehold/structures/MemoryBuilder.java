@@ -6,6 +6,7 @@ import io.leasehold.structures.internal.bytes.MemoryType;
 import io.leasehold.structures.internal.bytes.ReplicatedBytes;
 import io.leasehold.structures.internal.type.Description;
 import io.leasehold.structures.internal.type.HandleSettings;
+import io.leasehold.structures.internal.type.Opener;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -15,11 +16,13 @@ public final class MemoryBuilder {
     private final Leasehold client;
     private final String name;
     private final long lengthBytes;
+    private Opener opener;
     private HandleSettings settings = HandleSettings.of("MemoryBuilder.timeout");
 
     MemoryBuilder(Leasehold client, String name, long lengthBytes) {
         Preconditions.checkArgument(lengthBytes >= 1, "the length %s is less than 1", lengthBytes);
         this.client = client;
+        opener = client.opener;
         this.name = Objects.requireNonNull(name, "name");
         this.lengthBytes = lengthBytes;
     }
@@ -48,6 +51,12 @@ public final class MemoryBuilder {
         return this;
     }
 
+    /// See [MapBuilder#mustExist].
+    public MemoryBuilder mustExist() {
+        opener = client.opener.existingOnly();
+        return this;
+    }
+
     /// Opens the memory, and creates it if there is none and replicas were asked for. The client closes the handle unless the caller does
     /// so first.
     ///
@@ -55,7 +64,7 @@ public final class MemoryBuilder {
     /// @throws IllegalArgumentException if it exists with another length or number of replicas, or there are too few durable nodes
     public ReplicatedMemory open() {
         Description wanted = Description.of(MemoryType.TYPE, name).withCapacity(lengthBytes);
-        return client.own(new ReplicatedMemory(name, lengthBytes, client.opener.open(wanted, settings, List.of(), (cluster, found) -> {
+        return client.own(new ReplicatedMemory(name, lengthBytes, opener.open(wanted, settings, List.of(), (cluster, found) -> {
             long bytes = found.spec().capacity();
             Preconditions.checkArgument(bytes == lengthBytes, "memory '%s' has %s bytes, not %s", name, bytes, lengthBytes);
             return new ReplicatedBytes(cluster, found, settings);

@@ -6,6 +6,7 @@ import io.leasehold.structures.internal.replicated.ObjectStore;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
 import io.leasehold.structures.internal.type.Description;
 import io.leasehold.structures.internal.type.HandleSettings;
+import io.leasehold.structures.internal.type.Opener;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Function;
@@ -17,10 +18,12 @@ public final class ObjectBuilder<H> {
     private final Leasehold client;
     private final Description wanted;
     private final Function<Share<ObjectStore>, H> handle;
+    private Opener opener;
     private HandleSettings settings = HandleSettings.of("ObjectBuilder.timeout");
 
     ObjectBuilder(Leasehold client, Description wanted, Function<Share<ObjectStore>, H> handle) {
         this.client = client;
+        opener = client.opener;
         this.wanted = wanted;
         // This refuses a name that no replicated structure can have.
         Spec _ = wanted.spec();
@@ -51,13 +54,19 @@ public final class ObjectBuilder<H> {
         return this;
     }
 
+    /// See [MapBuilder#mustExist].
+    public ObjectBuilder<H> mustExist() {
+        opener = client.opener.existingOnly();
+        return this;
+    }
+
     /// Opens it, and creates it if there is none and replicas were asked for. The client closes the handle unless the caller does so first.
     ///
     /// @throws NoSuchNameException if there is none, and no replicas were asked for
     /// @throws IllegalArgumentException if it exists with another type, codec or number of replicas; or if it is new, and there are too few
     ///         durable nodes or one lacks the type
     public H open() {
-        return handle.apply(client.opener.open(wanted, settings, List.of(),
+        return handle.apply(opener.open(wanted, settings, List.of(),
                 (cluster, found) -> new ObjectStore(cluster, found, settings.isOneSided()), null));
     }
 }

@@ -1,13 +1,16 @@
 package io.leasehold.structures;
 
 import io.leasehold.structures.internal.queue.QueueType;
+import io.leasehold.structures.internal.queue.layout.QueueShape;
 import io.leasehold.structures.internal.type.HandleSettings;
+import io.leasehold.structures.internal.type.Opener;
 import java.time.Duration;
 import java.util.Objects;
 
 /// Opens a queue of a [Leasehold] client. Not thread-safe.
 ///
-/// A queue stores its capacity and delivery. If the caller sets neither, an existing queue is opened as it is; otherwise it must match.
+/// A queue stores its capacity, its delivery and its visibility timeout. An opener that may write changes the capacity or the timeout if it
+/// states one, and other handles follow within a second. A lower capacity drops no element. The delivery cannot change.
 ///
 /// @param <E> the elements
 public final class QueueBuilder<E> {
@@ -16,30 +19,36 @@ public final class QueueBuilder<E> {
     private final Codec<E> codec;
     private QueueOptions options = QueueOptions.unbounded();
     private AccessPath path = AccessPath.AUTOMATIC;
-    private boolean isStrict;
+    private QueueShape.Wanted stated = QueueShape.Wanted.NOTHING;
+    private Opener opener;
     private HandleSettings settings = HandleSettings.DEFAULT;
 
     QueueBuilder(Leasehold client, String name, Codec<E> codec) {
         this.client = client;
+        opener = client.opener;
         this.name = Objects.requireNonNull(name, "name");
         this.codec = Objects.requireNonNull(codec, "codec");
     }
 
-    /// Replaces all options, including those that were set before.
+    /// Replaces all options, including those that were set before. They state no capacity if they are unbounded.
     public QueueBuilder<E> options(QueueOptions all) {
         options = Objects.requireNonNull(all, "options");
-        isStrict = true;
+        stated = QueueShape.Wanted.of(all);
         return this;
     }
 
-    /// Bounds the number of elements that may wait.
+    /// Bounds the number of elements that may wait; [QueueOptions#UNBOUNDED] lifts a bound.
     public QueueBuilder<E> capacity(int capacity) {
-        return options(options.withCapacity(capacity));
+        options = options.withCapacity(capacity);
+        stated = new QueueShape.Wanted(capacity, stated.slots(), stated.delivery(), stated.visibilityNanos());
+        return this;
     }
 
     /// Delivers an element again unless its consumer acknowledges it within `visibility`.
     public QueueBuilder<E> acknowledged(Duration visibility) {
-        return options(options.acknowledged(visibility));
+        options = options.acknowledged(visibility);
+        stated = new QueueShape.Wanted(stated.capacity(), stated.slots(), DeliveryMode.ACKNOWLEDGED, visibility.toNanos());
+        return this;
     }
 
     /// Sets how long an operation retries, and waits for an unreachable node.
@@ -73,11 +82,17 @@ public final class QueueBuilder<E> {
         return this;
     }
 
+    /// See [MapBuilder#mustExist].
+    public QueueBuilder<E> mustExist() {
+        opener = client.opener.existingOnly();
+        return this;
+    }
+
     /// Opens the queue, and creates it if there is none. The client closes the handle unless the caller does so first.
     ///
-    /// @throws IllegalArgumentException if the queue exists with another codec, or with other options than those set
+    /// @throws IllegalArgumentException if the queue exists with another codec, or with another delivery or size of segments than is stated
     public RemoteQueue<E> open() {
-        return client.own(new RemoteQueue<>(name, QueueType.TYPE.open(client.opener, name, codec, options, path, isStrict, settings), codec,
+        return client.own(new RemoteQueue<>(name, QueueType.TYPE.open(opener, name, codec, options, path, stated, settings), codec,
                 options));
     }
 }

@@ -6,7 +6,7 @@ import java.util.Objects;
 
 /// How a queue is made and used; every value is checked when it is set, with a message that names it.
 ///
-/// Capacity, slots, delivery and visibility are stored with the queue when it is created, and opening it with others is refused.
+/// Capacity, slots, delivery and visibility are stored with the queue; [QueueBuilder] says which of them an opener can change.
 /// Protection and timeout are each session's own.
 ///
 /// @param protection how closely leases follow what the queue does

@@ -19,7 +19,9 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedSet;
 import java.util.StringJoiner;
+import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -31,23 +33,22 @@ final class RecordForms {
     private static final ClassValue<Codec<?>> CODECS = new ClassValue<>() {
         @Override
         protected Codec<?> computeValue(Class<?> type) {
-            Form form = new RecordForms(false).record(TypeToken.of(type));
+            Form form = new RecordForms(false, false).record(TypeToken.of(type));
             return form.toCodec(form.digestName(type.getSimpleName()));
         }
     };
-    private static final ClassValue<Codec<?>> EVOLVING_CODECS = new ClassValue<>() {
-        @Override
-        protected Codec<?> computeValue(Class<?> type) {
-            Form form = new RecordForms(true).record(TypeToken.of(type));
-            return new StandardCodecs.Evolving<>(new Form("evolving:" + type.getSimpleName(), form.writer(), form.reader()).toCodec());
-        }
-    };
+    private static final ClassValue<Codec<?>> EVOLVING_CODECS = evolvingCodecs(false);
+    private static final ClassValue<Codec<?>> ORDERED_CODECS = evolvingCodecs(true);
     /// Records nest no deeper, in a value or in a type.
     static final int DEPTH_MAX = 64;
 
     /// The records whose forms are being derived, the outermost first. A component may refer to any of them.
     private final List<Enclosing> enclosing = new ArrayList<>();
     private final boolean isEvolving;
+    private final boolean keepsOrder;
+    /// Each component so far, with the names of those that lead to it, and its shape.
+    private final SortedSet<String> paths = new TreeSet<>();
+    private String path = "";
 
     private record Enclosing(TypeToken<?> type, AtomicReference<@Nullable Form> form) {
         Form finished() {
@@ -80,16 +81,36 @@ final class RecordForms {
         }
     }
 
-    private RecordForms(boolean isEvolving) {
+    private RecordForms(boolean isEvolving, boolean keepsOrder) {
         this.isEvolving = isEvolving;
+        this.keepsOrder = keepsOrder;
+    }
+
+    private static ClassValue<Codec<?>> evolvingCodecs(boolean keepsOrder) {
+        return new ClassValue<>() {
+            @Override
+            protected Codec<?> computeValue(Class<?> type) {
+                RecordForms forms = new RecordForms(true, keepsOrder);
+                Form form = forms.record(TypeToken.of(type));
+                return StandardCodecs.Evolving.of(new Form("evolving:" + type.getSimpleName(), form.writer(), form.reader(),
+                        (stored, next) -> hasUnknown(form, stored) ? form.keep(stored, next) : next), forms.paths.toString());
+            }
+        };
+    }
+
+    /// Most values have none, and one decoding tells that.
+    private static boolean hasUnknown(Form form, byte[] stored) {
+        CodecInput in = Form.inputOf(stored);
+        Object _ = form.reader().apply(in);
+        return in.hasUnknown;
     }
 
     static <R extends Record> Codec<R> codecOf(Class<R> type) {
         return derived(type, CODECS);
     }
 
-    static <R extends Record> Codec<R> evolvingCodecOf(Class<R> type) {
-        return derived(type, EVOLVING_CODECS);
+    static <R extends Record> Codec<R> evolvingCodecOf(Class<R> type, boolean keepsOrder) {
+        return derived(type, keepsOrder ? ORDERED_CODECS : EVOLVING_CODECS);
     }
 
     @SuppressWarnings("unchecked") // The codec was derived from that class.
@@ -124,7 +145,7 @@ final class RecordForms {
                 + " strings, numbers, UUIDs, java.time, enums, records, arrays, List, Set, Map and Optional", place, type);
         Form value = argument(type, 0, place);
         return Form.of("optional<" + value.shape() + ">", Optional.class, (optional, out) -> value.writer().accept(orNull(optional), out),
-                in -> Optional.ofNullable(value.reader().apply(in))).nullable();
+                in -> Optional.ofNullable(value.reader().apply(in))).keeping(value.keeper()).nullable();
     }
 
     private static @Nullable Object orNull(Optional<?> optional) {
@@ -159,7 +180,7 @@ final class RecordForms {
                     Object array = Array.newInstance(component, elements.size());
                     IntStream.range(0, elements.size()).forEach(i -> Array.set(array, i, elements.get(i)));
                     return array;
-                });
+                }).keeping(list.keeper());
     }
 
     private Form record(TypeToken<?> type) {
@@ -168,7 +189,8 @@ final class RecordForms {
             if (outer.type.equals(type)) {
                 return new Form(isEvolving ? TaggedComponents.SHAPE : "^" + depth,
                         (value, out) -> outer.finished().writer().accept(value, out),
-                        in -> outer.finished().reader().apply(in));
+                        in -> outer.finished().reader().apply(in),
+                        isEvolving ? (stored, next) -> outer.finished().keep(stored, next) : null);
             }
         }
         Preconditions.checkArgument(enclosing.size() < DEPTH_MAX, "the records in %s nest deeper than %s", type.getRawType(), DEPTH_MAX);
@@ -177,15 +199,20 @@ final class RecordForms {
         StringJoiner shape = new StringJoiner(",", "{", "}");
         List<Method> accessors = new ArrayList<>();
         List<Form> parts = new ArrayList<>();
+        String ownPath = path;
         for (RecordComponent component : raw.getRecordComponents()) {
+            path = ownPath + "." + component.getName();
             accessors.add(opened(component.getAccessor(), raw));
             parts.add(of(type.resolveType(component.getGenericType()), raw.getSimpleName() + "." + component.getName()));
             shape.add(component.getName() + ":" + parts.getLast().shape());
+            paths.add(path + ":" + parts.getLast().shape());
         }
+        path = ownPath;
         Constructor<?> canonical = opened(canonicalConstructor(raw), raw);
-        Layout layout = isEvolving ? new TaggedComponents(type, parts) : new InOrder(parts);
+        Layout layout = isEvolving ? new TaggedComponents(type, parts, keepsOrder) : new InOrder(parts);
         Form form = Form.of(isEvolving ? TaggedComponents.SHAPE : shape.toString(), Object.class,
-                (value, out) -> write(value, accessors, layout, out), in -> read(canonical, layout, in));
+                (value, out) -> write(value, accessors, layout, out), in -> read(canonical, layout, in))
+                .keeping(layout instanceof TaggedComponents tagged ? tagged::keepUnknown : null);
         enclosing.removeLast().form.set(form);
         return form;
     }

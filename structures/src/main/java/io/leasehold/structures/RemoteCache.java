@@ -4,21 +4,29 @@ import io.leasehold.rdma.internal.shared.InternalApi;
 import io.leasehold.structures.internal.handle.Share;
 import io.leasehold.structures.internal.map.Change;
 import io.leasehold.structures.internal.map.DirectMap;
-import io.leasehold.structures.internal.map.Load;
+import io.leasehold.structures.internal.map.MapScan;
 import io.leasehold.structures.internal.map.MapStore;
 import io.leasehold.structures.internal.map.UnreplicatedMap;
+import io.leasehold.structures.internal.map.load.Loads;
 import io.leasehold.structures.internal.map.managed.Counts;
 import io.leasehold.structures.internal.map.managed.ManagedCalls;
 import io.leasehold.structures.internal.map.managed.ManagedMap;
 import io.leasehold.structures.internal.value.ArrayCodec;
 import io.leasehold.structures.internal.value.Expected;
 import io.leasehold.structures.internal.value.Stored;
-import java.nio.ByteBuffer;
+import java.lang.foreign.ValueLayout;
 import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// A bounded map in the memory of a node or a cluster, which evicts the entries that are least likely to be read again. Thread-safe.
@@ -35,11 +43,13 @@ import org.jspecify.annotations.Nullable;
 /// @param <V> the values
 public final class RemoteCache<K, V> implements AutoCloseable {
     private final Share<MapStore<K, V>> share;
+    private final Loads<K, V> loads;
     private final RemoteHashMap<K, V> map;
 
-    RemoteCache(String name, Share<MapStore<K, V>> share) {
+    RemoteCache(String name, Share<MapStore<K, V>> share, Loads<K, V> loads) {
         this.share = share;
-        map = new RemoteHashMap<>(name, share);
+        this.loads = loads;
+        map = new RemoteHashMap<>(name, share, loads);
     }
 
     private UnreplicatedMap<K, V> store() {
@@ -57,16 +67,70 @@ public final class RemoteCache<K, V> implements AutoCloseable {
     }
 
     /// The value of `key`, which `loader` provides if the cache has none. One caller of all processes loads a key, on its own thread, and
-    /// the others wait for it. If that caller throws, or its process dies or pauses for 3 s, another one loads.
+    /// the others wait for it. Those of this client share its exception too. If it fails in another process, or that dies or pauses for
+    /// 3 s, one of them loads.
     ///
     /// A write or removal of the key during the load wins: the caller gets the loaded value, but the cache does not keep it.
     ///
+    /// The loader also stands in when the node is unreachable for half a second, the entry cannot be decoded, another caller's loader takes
+    /// longer than this handle's timeout, or the value is too long to store; see [#fallbacks] and [CacheBuilder#failIfLost].
+    ///
     /// @return `null` if the loader has returned that, which is not stored
-    /// @throws io.leasehold.lease.LeaseConflictException if another caller's loader takes longer than this handle's timeout
+    /// @throws IllegalStateException if the load of this key waits for the caller, which is a loader itself
+    /// @throws java.util.concurrent.CancellationException if the thread is interrupted while it waits; it stays interrupted
     public @Nullable V get(K key, Function<? super K, ? extends @Nullable V> loader) {
-        Objects.requireNonNull(loader, "loader");
-        V value = map.get(key);
-        return value != null ? value : new Load<>(store(), key).run(name(), () -> loader.apply(key));
+        return loads.get(Objects.requireNonNull(key, "key"), Objects.requireNonNull(loader, "loader"));
+    }
+
+    /// As [#get(Object, Function)] for each key, in their order. `loader` gets the missing keys that no other caller is loading, and may
+    /// leave out those that have no value. It runs again for keys that such a caller then gives up. Entries for other keys are ignored.
+    public Map<K, V> getAll(Collection<? extends K> keys, Function<? super Set<K>, ? extends Map<? extends K, ? extends V>> loader) {
+        return loads.getAll(keys, Objects.requireNonNull(loader, "loader"));
+    }
+
+    /// How often a loader has stood in for the cache in calls of this handle. It asks no node. A warning each minute names the reason.
+    public long fallbacks() {
+        return loads.fallbacks();
+    }
+
+    /// In the loader of `key`, sets the time to live of its value: zero for the cache's own, and a negative one to keep its outcome from
+    /// the cache and from other callers. Returns false if the loader stands in for the cache.
+    @InternalApi
+    public boolean expireLoadAfter(K key, Duration timeToLive) {
+        return loads.setLifeOfLoad(key, timeToLive.isNegative() ? -1 : MapOptions.lifeNanos(timeToLive));
+    }
+
+    /// Stores a value if the key is absent and, in its loader, has not been written or removed since that began. Returns whether it has.
+    @InternalApi
+    public boolean insert(K key, V value, Duration timeToLive) {
+        return loads.insert(key, value, MapOptions.lifeNanos(timeToLive));
+    }
+
+    /// Has the node evict these entries after `time`, unless they are written by then.
+    @InternalApi
+    public void evictUnlessWritten(Collection<? extends K> keys, Duration time) {
+        loads.doom(keys, time.toNanos());
+    }
+
+    /// Keeps the loads that are under way from being stored.
+    @InternalApi
+    public void endLoads() {
+        store().endLoads();
+    }
+
+    /// Whether a cache takes a key and a value of these lengths.
+    @InternalApi
+    public static boolean takes(int keyBytes, int valueBytes) {
+        return ManagedCalls.areLengths(keyBytes, valueBytes);
+    }
+
+    /// As [RemoteHashMap#scan], with the times that the entries would live if they were read all the while.
+    Stream<RemoteHashMap.Scanned<K, V>> scanWithDeadlines() {
+        Supplier<List<MapScan.Found<K, V>>> groups = store().scan();
+        // A group lies in one partition.
+        return RemoteHashMap.scan(() -> Optional.of(groups.get()).filter(group -> !group.isEmpty()).map(group -> store()
+                .onKey(group.getFirst().key().bytes().toArray(ValueLayout.JAVA_BYTE), partition -> partition.withDeadlines(group)))
+                .orElse(List.of()));
     }
 
     /// Stores a value.
@@ -103,9 +167,6 @@ public final class RemoteCache<K, V> implements AutoCloseable {
 
     /// Removes all entries, and keeps the loads that are under way from being stored. Entries that are written meanwhile may stay.
     public void clear() {
-        for (int i = 0; i < store().partitions(); i++) {
-            ByteBuffer _ = store().onPartition(i, partition -> partition.update("clear", ManagedCalls.endLoads()));
-        }
         map.clear();
     }
 

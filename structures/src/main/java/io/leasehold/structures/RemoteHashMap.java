@@ -13,6 +13,7 @@ import io.leasehold.structures.internal.map.MapScan;
 import io.leasehold.structures.internal.map.MapStore;
 import io.leasehold.structures.internal.map.Remapping;
 import io.leasehold.structures.internal.map.layout.MapRoot;
+import io.leasehold.structures.internal.map.load.Loads;
 import io.leasehold.structures.internal.map.view.EntrySetView;
 import io.leasehold.structures.internal.map.view.KeySetView;
 import io.leasehold.structures.internal.map.view.StoredEntries;
@@ -105,6 +106,8 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, AutoClose
     private final long lifeNanos;
     private final StoredEntries<K, V> stored;
     private final HotKeys<K, V> hotKeys;
+    /// `null` unless it is a cache.
+    private final @Nullable Loads<K, V> loads;
     private final AsyncWorkers workers;
     private final AsyncRemoteHashMap<K, V> async;
     private final Set<K> keySet;
@@ -112,7 +115,12 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, AutoClose
     private final Set<Map.Entry<K, V>> entrySet;
 
     RemoteHashMap(String name, Share<MapStore<K, V>> store) {
+        this(name, store, null);
+    }
+
+    RemoteHashMap(String name, Share<MapStore<K, V>> store, @Nullable Loads<K, V> loads) {
         this.name = name;
+        this.loads = loads;
         this.store = store;
         values = store.get().codecs().values();
         lifeNanos = store.get().options().timeToLive().toNanos();
@@ -212,22 +220,19 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, AutoClose
 
     @Override
     public @Nullable V replace(K key, V value) {
-        return run("replace", key(key), Change.replace(values, value(value), lifeNanos)).previous();
+        return stored.replace(key(key), value(value));
     }
 
     @Override
     public boolean replace(K key, V oldValue, V newValue) {
-        Change<V> change = Change.replace(values, stored.values().bytesTo(value(oldValue)), value(newValue), lifeNanos);
-        return run("replace", key(key), change).hasChanged();
+        return stored.replace(key(key), value(oldValue), value(newValue), lifeNanos);
     }
 
     /// As [#replace(Object, Object, Object)], for a time.
     ///
     /// @param timeToLive 1 ms to [MapOptions#TIME_TO_LIVE_MAX], or zero for ever
     public boolean replace(K key, V oldValue, V newValue, Duration timeToLive) {
-        Change<V> change = Change.replace(values, stored.values().bytesTo(value(oldValue)), value(newValue),
-                MapOptions.lifeNanos(timeToLive));
-        return run("replace", key(key), change).hasChanged();
+        return stored.replace(key(key), value(oldValue), value(newValue), MapOptions.lifeNanos(timeToLive));
     }
 
     @Override
@@ -257,7 +262,9 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, AutoClose
     @Override
     public @Nullable V computeIfAbsent(K key, Function<? super K, ? extends @Nullable V> function) {
         Objects.requireNonNull(function, "function");
-        return store.get().run("computeIfAbsent", key(key), new Remapping<>(values, null, () -> function.apply(key), lifeNanos)).result();
+        return loads != null ? loads.computeIfAbsent(key(key), function)
+                : store.get().run("computeIfAbsent", key(key), new Remapping<>(values, null, () -> function.apply(key), lifeNanos))
+                        .result();
     }
 
     @Override
@@ -406,7 +413,10 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, AutoClose
 
     /// The entries with their times to live. The stream is lazy, and weakly consistent like the iterators.
     public Stream<Scanned<K, V>> scan() {
-        Supplier<List<MapScan.Found<K, V>>> groups = store.get().scan();
+        return scan(store.get().scan());
+    }
+
+    static <K, V> Stream<Scanned<K, V>> scan(Supplier<List<MapScan.Found<K, V>>> groups) {
         return Stream.iterate(groups.get(), group -> !group.isEmpty(), _ -> groups.get()).flatMap(List::stream).map(found -> new Scanned<>(
                 found.key().value(), found.value().value(), Duration.ofMillis(Math.ceilDiv(found.lifeNanos(), 1_000_000))));
     }

@@ -52,7 +52,7 @@ import org.jspecify.annotations.Nullable;
 /// *Order and atomicity.* `offer`, `put`, `poll`, `take`, `peek` and `remainingCapacity() > 0` as far as `offer` tells are
 /// linearizable, and the order is first in, first out; `addAll` and `drainTo` are sequences of such operations, in order. `size`
 /// counts elements that wait, exactly when nobody changes the queue; iterators are weakly consistent and may remove. A bounded
-/// queue never holds more than its capacity, and `offer` returns `false` only if it was full at some instant of the call.
+/// queue takes no element beyond its capacity, and `offer` returns `false` only if it was full at some instant of the call.
 ///
 /// *Cost.* `offer` one round trip, `poll` one while elements are known to wait, and else two; `addAll` and `drainTo` likewise for
 /// every 64 elements, whose blocks are one. Reaching the end of a segment (2,048 elements, unless set otherwise) costs about three
@@ -109,10 +109,10 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
         return Leasehold.on(session).queue(name, codec).open();
     }
 
-    /// Opens the queue `name`, or creates it if there is none.
+    /// Opens the queue `name`, or creates it if there is none; see [QueueBuilder#options].
     ///
-    /// @throws IllegalArgumentException if it was created with another codec or other options, or the name is that of another
-    ///     structure
+    /// @throws IllegalArgumentException if it was created with another codec, delivery or size of segments, or the name is that of
+    ///     another structure
     public static <E> RemoteQueue<E> open(Session session, String name, Codec<E> codec, QueueOptions options) {
         return Leasehold.on(session).queue(name, codec).options(options).open();
     }
@@ -443,7 +443,7 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
     @Override
     public int size() {
         requireOpen();
-        return (int) Math.min(shape.capacity(), returned.size() + count());
+        return (int) Math.min(Integer.MAX_VALUE, returned.size() + count());
     }
 
     private long count() {
@@ -459,7 +459,8 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
     /// How many elements a bounded queue takes before it is full; else [Integer#MAX_VALUE].
     @Override
     public int remainingCapacity() {
-        return shape.isBounded() ? (int) Math.max(0, shape.capacity() - count()) : Integer.MAX_VALUE;
+        int capacity = share.get().capacity();
+        return capacity == QueueOptions.UNBOUNDED ? Integer.MAX_VALUE : (int) Math.max(0, capacity - count());
     }
 
     /// The elements that wait, in order, weakly consistent; see [RemoteQueue].

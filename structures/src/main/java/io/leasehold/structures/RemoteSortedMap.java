@@ -10,6 +10,7 @@ import io.leasehold.structures.internal.sorted.KeyRange;
 import io.leasehold.structures.internal.sorted.SortedOperation;
 import io.leasehold.structures.internal.sorted.SortedResult;
 import io.leasehold.structures.internal.value.ArrayCodec;
+import io.leasehold.structures.internal.value.EvolvingCodec;
 import java.lang.foreign.MemorySegment;
 import java.util.AbstractMap;
 import java.util.ArrayList;
@@ -113,7 +114,29 @@ public final class RemoteSortedMap<K, V> extends AbstractMap<K, V> implements Co
 
     @Override
     public @Nullable V replace(K key, V value) {
-        return valueOf(store.exchange(ownKeyBytes(key), Edit.Condition.PRESENT, valueBytes(value)));
+        return exchange(ownKeyBytes(key), Edit.Condition.PRESENT, valueBytes(value));
+    }
+
+    /// As [#put], for an entry that the caller has read.
+    void writeBack(K key, V value) {
+        V _ = exchange(ownKeyBytes(key), Edit.Condition.ALWAYS, valueBytes(value));
+    }
+
+    /// It has to read an evolving value first, to keep the components that another release has stored.
+    private @Nullable V exchange(byte[] key, Edit.Condition condition, byte[] value) {
+        if (!(codec instanceof EvolvingCodec)) {
+            return valueOf(store.exchange(key, condition, value));
+        }
+        for (RetryBudget budget = store.object().budget();; budget.lostRace()) {
+            byte[] found = store.get(key);
+            if ((found == null && condition == Edit.Condition.PRESENT) || store.compareAndSet(key, found, over(found, value))) {
+                return valueOf(found);
+            }
+        }
+    }
+
+    private byte @Nullable [] over(byte @Nullable [] found, byte @Nullable [] value) {
+        return found == null || value == null ? value : Codec.keepUnknown(codec, found, value);
     }
 
     @Override
@@ -138,7 +161,7 @@ public final class RemoteSortedMap<K, V> extends AbstractMap<K, V> implements Co
     private boolean setIfEqual(byte[] key, Object expected, byte @Nullable [] value) {
         RetryBudget budget = store.object().budget();
         for (byte[] found = store.get(key); Objects.deepEquals(expected, valueOf(found)); found = store.get(key)) {
-            if (store.compareAndSet(key, found, value)) {
+            if (store.compareAndSet(key, found, over(found, value))) {
                 return true;
             }
             budget.lostRace();
@@ -154,7 +177,7 @@ public final class RemoteSortedMap<K, V> extends AbstractMap<K, V> implements Co
             // The write names the bytes that were read, so the function may change its argument.
             byte[] found = store.get(bytes);
             V next = function.apply(key, valueOf(found));
-            if ((found == null && next == null) || store.compareAndSet(bytes, found, next == null ? null : valueBytes(next))) {
+            if ((found == null && next == null) || store.compareAndSet(bytes, found, next == null ? null : over(found, valueBytes(next)))) {
                 return next;
             }
         }

@@ -11,6 +11,7 @@ import io.leasehold.structures.internal.memory.BulkChange;
 import io.leasehold.structures.internal.queue.Blocking;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.retry.Durations;
+import io.leasehold.structures.internal.retry.Pacing;
 import io.leasehold.structures.internal.value.ArrayCodec;
 import io.leasehold.structures.internal.work.Element;
 import io.leasehold.structures.internal.work.WorkOperation;
@@ -19,14 +20,17 @@ import io.leasehold.structures.internal.work.WorkResult;
 import io.leasehold.structures.internal.work.WorkShape;
 import io.leasehold.structures.internal.work.WorkStore;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiFunction;
-import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -46,6 +50,8 @@ public final class RemoteWorkQueue<E> implements AutoCloseable {
     private final Codec<E> codec;
     private final Blocking consumers;
     private final Blocking deadLetterConsumers;
+    private final Pacing pacing;
+    private final Set<JobWorker> workers = ConcurrentHashMap.newKeySet();
 
     /// How many jobs were in each state at one moment. Immutable.
     public static final class Counts {
@@ -86,13 +92,14 @@ public final class RemoteWorkQueue<E> implements AutoCloseable {
         }
     }
 
-    RemoteWorkQueue(String name, Share<WorkStore> store, Codec<E> codec, LongSupplier clock) {
+    RemoteWorkQueue(String name, Share<WorkStore> store, Codec<E> codec, Pacing pacing) {
+        this.pacing = pacing;
         this.name = name;
         this.store = store;
         this.codec = codec;
         WorkStore opened = store.get();
-        consumers = Blocking.parking(clock, () -> opened.watch(false), Long.MAX_VALUE);
-        deadLetterConsumers = Blocking.parking(clock, () -> opened.watch(true), Long.MAX_VALUE);
+        consumers = Blocking.parking(pacing.clock(), () -> opened.watch(false), Long.MAX_VALUE);
+        deadLetterConsumers = Blocking.parking(pacing.clock(), () -> opened.watch(true), Long.MAX_VALUE);
     }
 
     /// The counts of the unreplicated queues at the client's one node, and of those in the groups that it leads, for its metrics.
@@ -118,6 +125,26 @@ public final class RemoteWorkQueue<E> implements AutoCloseable {
         addAll(List.of(Objects.requireNonNull(value, "value")), delay);
     }
 
+    /// As [#submit(Object, Duration)], without a delay.
+    public long submit(E value) {
+        return submit(value, Duration.ZERO);
+    }
+
+    /// As [#add(Object, Duration)], and returns the job's [id][Job#id].
+    ///
+    /// @throws UnsupportedOperationException if a node is of 0.3.0
+    public long submit(E value, Duration delay) {
+        Element element = new Element(WorkShape.micros(delay), 0, false, ArrayCodec.encode(codec, Objects.requireNonNull(value, "value")));
+        return ((WorkResult.Added) store.get().apply(queue -> add(queue, new WorkOperation.Submit(List.of(element)), 0, 1))).firstId();
+    }
+
+    /// Removes the job or the dead letter with this [id][Job#id]. It returns false if there is none, or a consumer holds it.
+    ///
+    /// @throws UnsupportedOperationException if a node is of 0.3.0
+    public boolean cancel(long id) {
+        return ((WorkResult.Done) store.get().apply(queue -> queue.run(new WorkOperation.Cancel(id), true))).count() > 0;
+    }
+
     /// As [#addAll(Collection, Duration)], without a delay.
     public void addAll(Collection<? extends E> values) {
         addAll(values, Duration.ZERO);
@@ -134,17 +161,36 @@ public final class RemoteWorkQueue<E> implements AutoCloseable {
         store.get().apply(queue -> BulkChange.run(bulk -> {
             int added = 0;
             while (added < elements.size()) {
-                List<Element> batch = Operation.firstBatch(elements.subList(added, elements.size()), element -> element.bytes().length);
-                if (queue.run(new WorkOperation.Add(batch), true) instanceof WorkResult.Full(boolean isAtCapacity)) {
-                    throw CapacityException.of("work queue '" + name + "' took " + added + " of " + elements.size() + " jobs: "
-                            + (isAtCapacity ? "more would exceed its capacity, which includes dead letters"
-                                    : "its node's Java heap has no room for it; acknowledge jobs and dead letters, or raise the least of"
-                                            + " the node's -Xmx, its --memory and the creator's quota"));
-                }
+                List<Element> batch = Operation.firstBatch(elements.subList(added, elements.size()),
+                        element -> element.bytes().length + (element.reason().isEmpty() ? 0 : Element.REASON_BYTES_MAX));
+                boolean hasReasons = batch.stream().anyMatch(element -> !element.reason().isEmpty());
+                WorkResult _ = add(queue, hasReasons ? new WorkOperation.Submit(batch) : new WorkOperation.Add(batch), added,
+                        elements.size());
                 bulk.note(true);
                 added += batch.size();
             }
         }));
+    }
+
+    private WorkResult add(WorkStore.Target queue, WorkOperation addition, int added, int all) {
+        WorkResult result = queue.run(addition, true);
+        if (result instanceof WorkResult.Full(boolean isAtCapacity)) {
+            throw CapacityException.of("work queue '" + name + "' took " + added + " of " + all + " jobs: "
+                    + (isAtCapacity ? "more would exceed its capacity, which includes dead letters"
+                            : "its node's Java heap has no room for it; acknowledge jobs and dead letters, or raise the least of the"
+                                    + " node's -Xmx, its --memory and the creator's quota"));
+        }
+        return result;
+    }
+
+    /// Starts a worker that passes jobs to `handler`, on up to `threads` threads at once. Closing this handle [closes][JobWorker#close] it.
+    public JobWorker work(int threads, JobWorker.Handler<E> handler) {
+        Preconditions.checkArgument(threads >= 1, "threads %s is less than 1", threads);
+        JobWorker worker = new JobWorker(name, threads, store.get(), pacing);
+        workers.removeIf(earlier -> earlier.whenEnded().isDone());
+        worker.start(this, Objects.requireNonNull(handler, "handler"));
+        workers.add(worker);
+        return worker;
     }
 
     /// Receives the next job, and waits up to `timeout` for one, also through an outage; `null` if there was none.
@@ -152,7 +198,8 @@ public final class RemoteWorkQueue<E> implements AutoCloseable {
         return receive(1, timeout).stream().findFirst().orElse(null);
     }
 
-    /// Receives up to `most` jobs, and waits up to `timeout` for the first. A batch ends at 1,024 jobs or 128 KiB.
+    /// Receives up to `most` jobs, and waits up to `timeout` for the first. A batch ends at 1,024 jobs or 128 KiB. A job that has been
+    /// delivered before comes alone, so that one which stops its consumers takes no others with it.
     public List<Job<E>> receive(int most, Duration timeout) throws InterruptedException {
         Preconditions.checkArgument(most >= 1, "most %s is less than 1", most);
         return await(consumers, new WorkOperation.Receive(false, Math.min(most, WorkOperation.BATCH_MAX)), timeout);
@@ -169,7 +216,7 @@ public final class RemoteWorkQueue<E> implements AutoCloseable {
         List<Job<E>> received = line.await(timeoutNanos, () -> {
             try {
                 List<Job<E>> jobs = store.get().apply(queue -> queue.run(receive, timeoutNanos == 0) instanceof WorkResult.Received some
-                        ? jobsOf(queue.forReceived(), some.jobs(), some.receipt()) : List.of());
+                        ? jobsOf(queue, queue.forReceived(), some.jobs(), some.receipt()) : List.of());
                 return jobs.isEmpty() ? null : jobs;
             } catch (OutcomeUnknownException e) {
                 if (line.clock().getAsLong() - startNanos >= timeoutNanos) {
@@ -182,8 +229,29 @@ public final class RemoteWorkQueue<E> implements AutoCloseable {
         return received == null ? List.of() : received;
     }
 
-    private List<Job<E>> jobsOf(WorkStore.Target queue, List<WorkResult.Found> found, long receipt) {
-        return found.stream().map(one -> new Job<>(queue, codec, one, receipt)).toList();
+    private List<Job<E>> jobsOf(WorkStore.Target queue, WorkStore.Target settling, List<WorkResult.Found> found, long receipt) {
+        List<Long> dead = found.stream().filter(one -> one.element().isDead()).map(WorkResult.Found::id).toList();
+        WorkResult.Reasons told = dead.isEmpty() ? null : reasonsOf(queue, dead);
+        Iterator<String> reasons = told == null ? Collections.emptyIterator() : told.reasons().iterator();
+        List<Job<E>> jobs = new ArrayList<>();
+        for (WorkResult.Found one : found) {
+            if (told == null || !one.element().isDead()) {
+                jobs.add(new Job<>(settling, codec, one, receipt, null));
+                continue;
+            }
+            String said = reasons.next();
+            jobs.add(new Job<>(settling, codec, new WorkResult.Found(one.id(), one.element().because(said)), receipt, !said.isEmpty() ? said
+                    : one.element().deliveries() >= told.maxDeliveries() ? "its last delivery was not acknowledged" : "it was rejected"));
+        }
+        return jobs;
+    }
+
+    private static WorkResult.@Nullable Reasons reasonsOf(WorkStore.Target queue, List<Long> ids) {
+        try {
+            return (WorkResult.Reasons) queue.run(new WorkOperation.Reasons(ids), true);
+        } catch (UnsupportedOperationException _) {
+            return null;
+        }
     }
 
     /// Acknowledges jobs with one round trip for every 1,024, and returns how many of them their consumer still held.
@@ -212,7 +280,7 @@ public final class RemoteWorkQueue<E> implements AutoCloseable {
 
     private Stream<Job<E>> browse(boolean isDeadOnly) {
         return store.get().apply(queue -> pages(queue, 0, Long.MAX_VALUE, (from, to) -> new WorkOperation.Browse(isDeadOnly, from, to))
-                .flatMap(page -> jobsOf(queue, page.jobs(), 0).stream()));
+                .flatMap(page -> jobsOf(queue, queue, page.jobs(), 0).stream()));
     }
 
     /// Puts all dead letters that no consumer holds at the end of the queue, with a delivery count of 0, and returns how many.
@@ -241,9 +309,11 @@ public final class RemoteWorkQueue<E> implements AutoCloseable {
         return new Counts((WorkResult.Counts) store.get().apply(queue -> queue.run(new WorkOperation.Count(), true)));
     }
 
-    /// Closes this handle, whose blocked callers throw [IllegalStateException]. Jobs that it has not settled time out.
+    /// Closes this handle and its workers. Its blocked callers throw [IllegalStateException], and jobs that it has not settled time out.
     @Override
     public void close() {
+        workers.forEach(JobWorker::stopReceiving);
+        workers.forEach(JobWorker::close);
         store.close();
         consumers.close();
         deadLetterConsumers.close();

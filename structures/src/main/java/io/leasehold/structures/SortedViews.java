@@ -79,7 +79,7 @@ final class SortedViews {
 
         @Override
         public V setValue(V value) {
-            map.put(getKey(), value);
+            map.writeBack(getKey(), value);
             return super.setValue(value);
         }
     }

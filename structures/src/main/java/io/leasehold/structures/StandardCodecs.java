@@ -1,5 +1,6 @@
 package io.leasehold.structures;
 
+import com.google.common.hash.Hashing;
 import io.leasehold.structures.internal.memory.LittleEndian;
 import io.leasehold.structures.internal.value.CodecName;
 import io.leasehold.structures.internal.value.EvolvingCodec;
@@ -135,11 +136,26 @@ final class StandardCodecs {
         }
     }
 
-    /// Marks a codec that holds an evolving record.
-    record Evolving<T>(Codec<T> codec) implements Codec<T>, EvolvingCodec {
-        /// Marks `whole` if one of the codecs that it is made of is marked.
-        static <T> Codec<T> inherit(Codec<T> whole, Codec<?>... parts) {
-            return Stream.of(parts).anyMatch(EvolvingCodec.class::isInstance) ? new Evolving<>(whole) : whole;
+    /// A codec that holds an evolving record.
+    record Evolving<T>(Codec<T> codec, Form form, long shapeDigest) implements Codec<T>, EvolvingCodec {
+        /// @param shapes names all components of its records
+        static <T> Codec<T> of(Form form, String shapes) {
+            return new Evolving<>(form.toCodec(), form, (Hashing.sha256().hashString(shapes, StandardCharsets.UTF_8).asLong() >>> 1) | 1);
+        }
+
+        /// The codec of a collection, which evolves if one of those that it is made of does.
+        static <T> Codec<T> inherit(Form whole, Codec<?>... parts) {
+            return whole.keeper() == null ? whole.toCodec() : of(whole,
+                    Stream.of(parts).map(part -> part instanceof EvolvingCodec one ? one.shapeDigest() : 0).toList().toString());
+        }
+
+        @Override
+        public byte[] keepUnknown(byte[] stored, byte[] next) {
+            try {
+                return form.keep(stored, next);
+            } catch (IndexOutOfBoundsException e) {
+                throw new IllegalArgumentException("the stored bytes are no value of the codec '" + name() + "'", e);
+            }
         }
 
         @Override

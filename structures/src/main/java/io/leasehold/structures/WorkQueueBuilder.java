@@ -2,6 +2,7 @@ package io.leasehold.structures;
 
 import com.google.common.base.Preconditions;
 import io.leasehold.structures.internal.type.HandleSettings;
+import io.leasehold.structures.internal.type.Opener;
 import io.leasehold.structures.internal.work.WorkQueueType;
 import io.leasehold.structures.internal.work.WorkShape;
 import java.time.Duration;
@@ -9,13 +10,15 @@ import java.util.Objects;
 
 /// Opens a [RemoteWorkQueue] of a [Leasehold] client. Not thread-safe.
 ///
-/// A queue stores its capacity, visibility timeout and limit of deliveries. Those that the caller sets must match an existing queue.
+/// A queue stores its capacity, visibility timeout and limit of deliveries. An opener that may write changes those that it states, for
+/// all handles, and leaves the others as they are. A lower capacity drops no job, and a delivery keeps the timeout that it has.
 ///
 /// @param <E> the values of the jobs
 public final class WorkQueueBuilder<E> {
     private final Leasehold client;
     private final String name;
     private final Codec<E> codec;
+    private Opener opener;
     private HandleSettings settings = HandleSettings.of("WorkQueueBuilder.timeout");
     private long capacity;
     private long visibilityMicros;
@@ -23,11 +26,13 @@ public final class WorkQueueBuilder<E> {
 
     WorkQueueBuilder(Leasehold client, String name, Codec<E> codec) {
         this.client = client;
+        opener = client.opener;
         this.name = Objects.requireNonNull(name, "name");
         this.codec = Objects.requireNonNull(codec, "codec");
     }
 
-    /// Bounds the number of jobs, including those that are delayed, in flight or dead. By default only the node's memory does.
+    /// Bounds the number of jobs, including those that are delayed, in flight or dead. By default, and with [Long#MAX_VALUE], only
+    /// the node's memory does.
     public WorkQueueBuilder<E> capacity(long jobs) {
         Preconditions.checkArgument(jobs >= 1, "the capacity %s is less than 1", jobs);
         capacity = jobs;
@@ -72,12 +77,18 @@ public final class WorkQueueBuilder<E> {
         return this;
     }
 
+    /// See [MapBuilder#mustExist].
+    public WorkQueueBuilder<E> mustExist() {
+        opener = client.opener.existingOnly();
+        return this;
+    }
+
     /// Opens the queue, and creates it if there is none. The client closes the handle unless the caller does so first.
     ///
-    /// @throws IllegalArgumentException if it exists with another codec or other options than those set, or a node is of 0.2.0 or earlier
+    /// @throws IllegalArgumentException if it exists with another codec, or a node is too old for it or for a change of its settings
     public RemoteWorkQueue<E> open() {
         WorkShape.Wanted wanted = new WorkShape.Wanted(codec.name(), capacity, visibilityMicros, maxDeliveries);
-        return client.own(new RemoteWorkQueue<>(name, WorkQueueType.TYPE.open(client.opener, name, wanted, settings), codec,
-                client.opener.pacing().clock()));
+        return client.own(new RemoteWorkQueue<>(name, WorkQueueType.TYPE.open(opener, name, wanted, settings), codec,
+                opener.pacing()));
     }
 }

@@ -88,7 +88,10 @@ final class DiscardedNodeTest {
 
         cluster.operator(0, 1, 2).rebalance();
         assertThat(cluster.progress).anyMatch(line -> line.startsWith("node 0") && line.endsWith("after a restart"));
-        assertThat(cluster.client(0, 1, 2).session().nodes()).containsExactly(1, 2);
+        // A client compares the rosters when it opens a name.
+        Leasehold last = cluster.client(0, 1, 2);
+        assertThat(map(last).values()).containsOnly("newer 5");
+        assertThat(last.session().nodes()).containsExactly(1, 2);
     }
 
     @Test

@@ -2,7 +2,10 @@ package io.leasehold.structures;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.entry;
 
+import com.google.common.collect.ImmutableMap;
+import com.google.common.collect.ImmutableSet;
 import com.google.common.collect.Maps;
 import io.leasehold.structures.internal.value.ArrayCodec;
 import io.leasehold.testkit.RunSeed;
@@ -18,7 +21,11 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -164,6 +171,50 @@ final class EvolvingRecordsTest {
 
     @ParameterizedTest
     @EnumSource(names = {"ONE_SIDED", "CALLS"})
+    void aReadModifyWriteKeepsWhatItsReleaseLacks_orIsRefused(AccessPath path) {
+        List<New.Line> lines = List.of(new New.Line(5, "tea"), new New.Line(6, "jam"));
+        New.Order inner = new New.Order(null, Optional.of("inner"), Map.of(), List.of(), 0);
+        New.Order gift = new New.Order(inner, Optional.of("gift"), Map.of(1, Set.copyOf(lines)), lines, 1);
+        UnaryOperator<Old.Order> count = order -> new Old.Order(2, 0, order.lines, order.parcels, order.next);
+        Old.Order counted = count.apply(older(gift, 0));
+        List<Consumer<RemoteHashMap<String, Old.Order>>> ways = List.of(map -> map.compute("ann", (_, order) -> count.apply(order)),
+                map -> map.computeIfPresent("ann", (_, order) -> count.apply(order)), map -> map.merge("ann", counted, (_, next) -> next),
+                map -> map.replace("ann", counted), map -> map.replace("ann", older(gift, 0), counted),
+                map -> map.replaceAll((_, order) -> count.apply(order)), map -> map.entrySet().forEach(entry -> entry.setValue(counted)));
+        try (Leasehold client = Leasehold.embedded()) {
+            for (var pair : List.of(
+                    Map.entry(client.map("map", Codec.UTF_8, OLD).path(path).open(), client.map("map", Codec.UTF_8, NEW).open()),
+                    Map.entry(client.cache("cache", Codec.UTF_8, OLD).path(path).open().asMap(),
+                            client.cache("cache", Codec.UTF_8, NEW).open().asMap()))) {
+                for (var way : ways) {
+                    pair.getValue().put("ann", gift);
+                    way.accept(pair.getKey());
+                    assertThat(pair.getValue().get("ann")).as("way %d", ways.indexOf(way))
+                            .isEqualTo(new New.Order(inner, gift.note, gift.parcels, lines, 2));
+                }
+                Function<String, Old.Order> withLines = items -> new Old.Order(2, 0,
+                        Stream.of(items.split(",", -1)).map(Old.Line::new).toList(), counted.parcels, counted.next);
+                pair.getKey().replace("ann", withLines.apply("jam,salt,tea"));
+                assertThatIllegalArgumentException().isThrownBy(() -> pair.getKey().replace("ann", withLines.apply("jam,salt,coffee")))
+                        .withMessageContaining("would lose them");
+                assertThat(pair.getValue().get("ann").lines).map(New.Line::grams).containsExactly(6, 0, 5);
+            }
+        }
+    }
+
+    @Test
+    void theOrderedCodecKeepsTheOrderOfSetsAndMaps_andTheOtherReadsItsBytes() {
+        record Menu(Map<String, Set<Integer>> courses) { }
+        Menu menu = new Menu(ImmutableMap.of("soup", ImmutableSet.of(2, 3, 1), "ice", ImmutableSet.of(9, 8)));
+        Codec<Menu> ordered = Codec.ofOrderedRecord(Menu.class);
+        byte[] bytes = ArrayCodec.encode(ordered, menu);
+        assertThat(bytes).endsWith(hex("ffffffff 0000 24 936e5cc5 1c000000 01000000 ffffffff 01000000 02000000" + "ffffffff".repeat(3)));
+        assertThat(ordered.decode(MemorySegment.ofArray(bytes))).hasToString(menu.toString());
+        assertThat(read(Menu.class, bytes)).isEqualTo(menu);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"ONE_SIDED", "CALLS"})
     void releasesShareAMap_andCompareWhatTheyKnow(AccessPath path) {
         New.Order gift = new New.Order(null, Optional.of("gift"), Map.of(), List.of(), 1);
         Old.Order plain = new Old.Order(2, 7, List.of(), Map.of(), null);
@@ -173,8 +224,8 @@ final class EvolvingRecordsTest {
             before.put("ann", plain);
             assertThat(after.replace("ann", gift, gift)).isFalse();
             assertThat(after.replace("ann", newer(plain), gift)).isTrue();
-            assertThat(before.compute("ann", (_, order) -> order.equals(older(gift, 0)) ? plain : null)).isEqualTo(plain);
-            assertThat(after.put("ann", gift).note()).isEmpty();
+            assertThat(before.compute("ann", (_, order) -> order.equals(older(gift, 7)) ? plain : null)).isEqualTo(plain);
+            assertThat(after.put("ann", gift).note()).contains("gift");
 
             Map<String, Retyped.Order> retyped = client.map("orders", Codec.UTF_8, Codec.ofEvolvingRecord(Retyped.Order.class))
                     .path(path).open();

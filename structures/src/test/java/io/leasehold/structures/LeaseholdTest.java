@@ -56,7 +56,7 @@ final class LeaseholdTest {
         try (Leasehold client = Leasehold.builder().embedded(NODE).connect()) {
             client.queue("jobs", Codec.INT).capacity(1).open().add(1);
             RemoteQueue<Integer> jobs = client.queue("jobs", Codec.INT).timeout(Duration.ofSeconds(50)).recreateIfLost().open();
-            assertThatIllegalArgumentException().isThrownBy(() -> client.queue("jobs", Codec.INT).capacity(2).open());
+            assertThatIllegalArgumentException().isThrownBy(client.queue("jobs", Codec.INT).acknowledged(Duration.ofSeconds(1))::open);
 
             client.destroyQueue("jobs");
 

@@ -8,6 +8,7 @@ import io.leasehold.structures.internal.map.state.MapContext;
 import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.queue.DirectQueue;
 import io.leasehold.structures.internal.queue.QueueEngine;
+import io.leasehold.structures.internal.queue.layout.QueueShape;
 
 /// Opens structures on a given memory, without a session.
 final class OnMemory {
@@ -25,7 +26,8 @@ final class OnMemory {
     /// @param isStrict whether a queue that exists must have been created with `options`
     static <E> RemoteQueue<E> queue(Memory memory, String name, Codec<E> codec, QueueOptions options, boolean isStrict) {
         try {
-            QueueEngine<E> engine = QueueEngine.open(memory, name, codec, options, AccessPath.ONE_SIDED, isStrict);
+            QueueEngine<E> engine = QueueEngine.open(memory, name, codec, options, AccessPath.ONE_SIDED,
+                    isStrict ? QueueShape.Wanted.of(options) : QueueShape.Wanted.NOTHING);
             return new RemoteQueue<>(name, Share.sole(name, new DirectQueue<>(Handle.on(name, memory, engine), options.timeout())), codec,
                     options);
         } catch (RuntimeException e) {

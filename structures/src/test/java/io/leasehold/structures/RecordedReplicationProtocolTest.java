@@ -18,6 +18,7 @@ import io.leasehold.structures.internal.replicated.protocol.Request;
 import io.leasehold.structures.internal.replicated.protocol.Response;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
 import io.leasehold.structures.internal.replicated.protocol.Structure;
+import io.leasehold.structures.internal.work.WorkOperation;
 import io.leasehold.testkit.RunSeed;
 import java.io.IOException;
 import java.io.InputStream;
@@ -128,6 +129,17 @@ final class RecordedReplicationProtocolTest {
                     assertThat(bytes).asHexString().isEqualTo("01000000000000000600000007" + hex);
                     assertThat(Request.decode(bytes).encode()).isEqualTo(bytes);
                 });
+    }
+
+    @Test
+    void changesOfSettingsAndTheAdditionsForJobsHaveTheRecordedBytes() {
+        String one = "0000000000000001";
+        String two = "0000000000000002";
+        assertThat(hex(new Operation.Configure(1, 2, 3)::encode)).isEqualTo("31" + one + two + "00000003");
+        var settle = new WorkOperation.Settle(WorkOperation.Verdict.EXTEND, 1, List.of(new WorkOperation.Receipt(1, 2)));
+        Map.of(new WorkOperation.Cancel(1), "09" + one, new WorkOperation.Reasons(List.of(2L)), "0a" + "00000001" + two,
+                new WorkOperation.Explain(settle, "t"), "08" + "06" + one + "00000001" + one + two + "0000000174")
+                .forEach((operation, hex) -> assertThat(HexFormat.of().formatHex(operation.encode())).isEqualTo(hex));
     }
 
     @Test

@@ -68,10 +68,12 @@ final class RecordedStructureCallsTest {
         expect(update("0a" + token + KEY + "00000001 0b"), "00 00" + zero);
         expect(update("08" + token + KEY + "00000000"), "00 01" + zero + "0a");
         expect(query + "02" + log + zero + "01", "00" + log + one + zero + "00 00000001 00" + KEY + "00000000 00000001 0a");
-        expect(query + "05 00000001 00000000" + zero, "00");
+        expect(query + "05 00000001 00000000" + zero, "00" + zero);
         expect(query + "04", "00" + one + "0000000000000040" + one + zero + one + zero + zero);
         expect(query + "03", "00");
-        expect(update("0d" + zero + KEY + "00000000"), "01");
+        expect(update("0d" + zero + KEY + "00000000"), "00 02" + PLACE);
+        expect(update("0f 0e" + one + zero + KEY + "00000000"), "00 01" + zero + "00000000");
+        expect(update("12" + zero + KEY + "00000000"), "01");
     }
 
     @Test

@@ -115,8 +115,6 @@ final class RemoteCacheTest {
 
         assertThat(List.copyOf(cache.asMap().keySet())).hasSize(2);
         assertThat(cache.stats().evictions()).isEqualTo(4);
-        assertThatIllegalArgumentException().isThrownBy(bytes(second).maximumSize(5)::open)
-                .withMessageContaining("with maximumBytes(3145728), not with maximumSize(5)");
         assertThatIllegalArgumentException().isThrownBy(() -> second.destroyMap("c")).withMessageContaining("is a cache");
     }
 
@@ -173,6 +171,29 @@ final class RemoteCacheTest {
         assertThat(cache.stats().size()).isOne();
     }
 
+    @Test
+    void anEntryInUseDoesNotIdle_throughANearCacheOrAMove_andKeepsItsTimeAfterWrite() {
+        cluster.options = cluster.options.withTerms(LONG, Duration.ofHours(1)).withClock(() -> System.nanoTime() + skippedNanos.get());
+        cluster.start(0, 1);
+        var cache = texts(cluster.client(0, 1)).expireAfterWrite(Duration.ofMinutes(22)).expireAfterAccess(Duration.ofMinutes(6))
+                .nearCache(NearCache.within(Duration.ofDays(1), 100)).open();
+        var other = texts(cluster.client(0, 1)).path(AccessPath.CALLS).open();
+        List<Integer> used = IntStream.range(0, 20).boxed().toList();
+        IntStream.range(0, 40).forEach(key -> cache.put(key, "value"));
+        for (int round = 0; round < 4; round++) {
+            assertThat(used).map(cache::get).containsOnly("value");
+            // It sends the reports of those reads.
+            CacheStats _ = cache.stats();
+            skippedNanos.addAndGet(Duration.ofMinutes(5).toNanos());
+            if (round == 1) {
+                cluster.operator(0, 1).drain(1, false);
+            }
+        }
+        assertThat(other.asMap().getAll(IntStream.range(0, 40).boxed().toList())).containsOnlyKeys(used);
+        skippedNanos.addAndGet(Duration.ofMinutes(3).toNanos());
+        assertThat(other.asMap().getAll(used)).isEmpty();
+    }
+
     /// Starts a load of key 1 that has its claim, and that ends as `result` does.
     private static CompletableFuture<String> load(RemoteCache<Integer, String> cache, CompletableFuture<String> result) {
         CompletableFuture<Void> begun = new CompletableFuture<>();
@@ -221,8 +242,9 @@ final class RemoteCacheTest {
         CompletableFuture<String> result = new CompletableFuture<>();
         var cache = texts(alone()).open();
         CompletableFuture<String> call = load(cache, result);
-        assertThatThrownBy(() -> texts(cluster.client(0)).timeout(Duration.ofSeconds(5)).open().get(1, _ -> "second"))
+        assertThatThrownBy(() -> texts(cluster.client(0)).timeout(Duration.ofSeconds(5)).failIfLost().open().get(1, _ -> "second"))
                 .isInstanceOf(LeaseConflictException.class).hasMessageContaining("still loading");
+        assertThat(texts(cluster.client(0)).timeout(Duration.ofSeconds(1)).open().get(1, _ -> "own")).isEqualTo("own");
         result.complete("first");
         assertThat(call.join()).isEqualTo("first").isEqualTo(cache.get(1));
     }

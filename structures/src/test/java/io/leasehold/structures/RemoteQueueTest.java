@@ -179,11 +179,8 @@ final class RemoteQueueTest {
     }
 
     @Test
-    void openedWithAnythingElseItIsRefusedNamingBoth() {
+    void openedWithWhatCannotChangeItIsRefusedNamingBoth() {
         open(small(7));
-        assertThatThrownBy(() -> open(small(8))).isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("capacity 7").hasMessageContaining("opened with 8");
-        assertThatThrownBy(() -> open(small())).hasMessageContaining("capacity 7").hasMessageContaining("unbounded");
         assertThatThrownBy(() -> open(small(7), Codec.LONG)).isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("int").hasMessageContaining("long");
         assertThatThrownBy(() -> open(small(7).withSlotsPerSegment(5))).hasMessageContaining("slotsPerSegment 4");

@@ -109,9 +109,14 @@ final class Client {
         return found.type().equals("cache");
     }
 
-    /// A cache counts as a map.
+    static boolean isWorkQueue(StructureInfo found) {
+        return found.type().equals("work-queue");
+    }
+
+    /// A cache counts as a map, and a work queue as a queue.
     static StructureInfo requireKind(StructureInfo found, StructureInfo.Kind... kinds) {
-        Preconditions.checkArgument(List.of(kinds).contains(isCache(found) ? StructureInfo.Kind.MAP : found.kind()),
+        StructureInfo.Kind kind = isCache(found) ? StructureInfo.Kind.MAP : isWorkQueue(found) ? StructureInfo.Kind.QUEUE : found.kind();
+        Preconditions.checkArgument(List.of(kinds).contains(kind),
                 "this command is for a %s, and not for the %s", Joiner.on(" or ").join(kinds), found);
         return found;
     }

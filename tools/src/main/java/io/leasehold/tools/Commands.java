@@ -22,7 +22,7 @@ final class Commands {
             Stream.of(NameCommands.class, EntryCommands.class, QueueCommands.class, DumpCommands.class, MoveCommands.class)
                     .flatMap(commands -> CommandLine.getCommandMethods(commands, null).stream()),
             Stream.of(PutCommand.class, WatchCommand.class, ClientsCommand.class, StatusCommand.class, TopCommand.class, StatCommand.class,
-                    MembersCommand.class, PolicyCommand.class)).toList(),
+                    MembersCommand.class, PolicyCommand.class, ConfigureCommand.class)).toList(),
             command -> Objects.requireNonNull(command.getAnnotation(Command.class)).name()));
 
     /// What other tools call our commands.

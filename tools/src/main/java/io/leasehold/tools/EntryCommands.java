@@ -69,7 +69,7 @@ final class EntryCommands {
     }
 
     @Command(name = "scan", mixinStandardHelpOptions = true,
-            description = "Prints the entries of a map, or the elements that wait in a queue, a line each.")
+            description = "Prints the entries of a map, the elements that wait in a queue, or the jobs of a work queue, a line each.")
     static int scan(@Mixin Client io, @Mixin Selection selection,
             @Parameters(paramLabel = "NAME", description = MAP + ", or of a queue") String name,
             @Option(names = "--from", paramLabel = "KEY", description = "begins at this key of a sorted map") @Nullable String from,
@@ -81,7 +81,11 @@ final class EntryCommands {
             StructureInfo info = Client.requireKind(Client.require(client, name), Kind.MAP, Kind.SORTED_MAP, Kind.QUEUE);
             Preconditions.checkArgument(info.kind() == Kind.SORTED_MAP || (from == null && to == null),
                     "the %s is not sorted; use --match in place of --from and --to", info);
-            if (info.kind() == Kind.QUEUE) {
+            if (Client.isWorkQueue(info)) {
+                Notation values = new Notation(info.codecs().getFirst());
+                client.workQueue(name, values.raw()).open().scan().filter(job -> isWanted.test(values.show(job.bytes()))).limit(limit)
+                        .forEach(job -> io.print(Jobs.fields(job, values), Integer.MAX_VALUE));
+            } else if (info.kind() == Kind.QUEUE) {
                 Notation elements = new Notation(info.codecs().getFirst());
                 client.queue(name, elements.raw()).open().stream().map(elements::show).filter(isWanted).limit(limit)
                         .forEach(element -> io.print(Map.of("value", element), 1));

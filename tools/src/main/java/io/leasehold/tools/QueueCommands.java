@@ -1,5 +1,6 @@
 package io.leasehold.tools;
 
+import com.google.common.base.Preconditions;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.structures.QueueBuilder;
 import io.leasehold.structures.RemoteQueue;
@@ -9,6 +10,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -29,18 +31,26 @@ final class QueueCommands {
     }
 
     @Command(name = "push", mixinStandardHelpOptions = true,
-            description = "Appends an element to a queue. It creates the queue if there is none.")
+            description = "Appends an element to a queue, or adds a job to a work queue. It creates a queue if there is neither.")
     static int push(@Mixin Client io, @Parameters(paramLabel = "QUEUE", description = QUEUE) String name,
             @Parameters(paramLabel = "VALUE", arity = "0..1", description = EntryCommands.KEY) @Nullable String value,
             @Option(names = "--file", paramLabel = "FILE", description = ValueFile.READ) @Nullable Path file,
             @Option(names = "--codec", paramLabel = "CODEC",
                     description = "for a new queue: " + Notation.KNOWN + " (default: utf-8, or bytes with --file)") @Nullable String codec,
             @Option(names = "--wait", paramLabel = "TIME", defaultValue = "0s", description = "how long to wait for room") Duration wait,
+            @Option(names = "--delay", paramLabel = "TIME", description = "for a work queue: when the job falls due")
+            @Nullable Duration delay,
             @Option(names = "--replicas", paramLabel = "N", description = EntryCommands.REPLICAS) int replicas)
             throws IOException, InterruptedException {
         return io.run(client -> {
-            Notation elements = client.describe(name).map(QueueCommands::elementsOf).orElseGet(() -> Notation.ofNew(codec, file != null));
+            Optional<StructureInfo> found = client.describe(name);
+            Notation elements = found.map(QueueCommands::elementsOf).orElseGet(() -> Notation.ofNew(codec, file != null));
             byte[] element = io.value(elements, value, file);
+            if (found.filter(Client::isWorkQueue).isPresent()) {
+                Preconditions.checkArgument(wait.isZero(), "--wait is not for a work queue, which refuses a job at once when it is full");
+                return Jobs.push(io, client.workQueue(name, elements.raw()), element, Objects.requireNonNullElse(delay, Duration.ZERO));
+            }
+            Preconditions.checkArgument(delay == null, "--delay needs a work queue, and '%s' is none", name);
             QueueBuilder<byte[]> builder = client.queue(name, elements.raw());
             try (RemoteQueue<byte[]> queue = (replicas == 0 ? builder : builder.replicas(replicas)).open()) {
                 boolean isStored = wait.isZero() ? queue.offer(element) : queue.offer(element, wait.toMillis(), TimeUnit.MILLISECONDS);
@@ -53,7 +63,8 @@ final class QueueCommands {
         });
     }
 
-    @Command(name = "pop", mixinStandardHelpOptions = true, description = "Takes the first element of a queue, and prints it.")
+    @Command(name = "pop", mixinStandardHelpOptions = true,
+            description = "Takes the first element of a queue or a work queue, and prints it.")
     static int pop(@Mixin Client io, @Parameters(paramLabel = "QUEUE", description = QUEUE) String name,
             @Option(names = "--file", paramLabel = "FILE", description = ValueFile.WRITE) @Nullable Path path,
             @Option(names = "--wait", paramLabel = "TIME", defaultValue = "0s", description = "how long to wait for an element")
@@ -61,7 +72,11 @@ final class QueueCommands {
         Optional<ValueFile> file = io.file(path);
         file.ifPresent(ValueFile::requireWritable);
         return io.runOnExisting(client -> {
-            Notation elements = elementsOf(Client.require(client, name));
+            StructureInfo found = Client.require(client, name);
+            Notation elements = elementsOf(found);
+            if (Client.isWorkQueue(found)) {
+                return Jobs.pop(io, client.workQueue(name, elements.raw()), elements, file, wait);
+            }
             try (RemoteQueue<byte[]> queue = client.queue(name, elements.raw()).open()) {
                 byte[] element = wait.isZero() ? queue.poll() : queue.poll(wait.toMillis(), TimeUnit.MILLISECONDS);
                 if (element == null) {

@@ -23,7 +23,7 @@ final class WorkQueueCommandsTest {
         var queue = builder.capacity(4).visibility(DAY).maxDeliveries(3).open();
         queue.addAll(List.of("dead", "held", "ready"));
         queue.add("delayed", DAY);
-        assertThat(queue.receive(2, DAY).getFirst().reject()).isTrue();
+        assertThat(queue.receive(2, DAY).getFirst().reject("unpaid")).isTrue();
     }
 
     private static void assertRestored(Shell shell, Leasehold client) {
@@ -32,6 +32,7 @@ final class WorkQueueCommandsTest {
                 "maxDeliveries: 3", "size: 4", "ready: 2", "delayed: 1", "inFlight: 0", "deadLetters: 1");
         assertThat(client.workQueue("work", Codec.UTF_8).open().scan().map(job -> job.value() + job.deliveries() + job.isDeadLetter()))
                 .containsExactly("dead1true", "held1false", "ready0false", "delayed0false");
+        assertThat(shell.ok("scan", "work").lines()).hasSize(4).first().asString().matches("dead\t\\d+\t1\tunpaid");
     }
 
     @Test
@@ -43,6 +44,25 @@ final class WorkQueueCommandsTest {
             shell.ok("dump", root.resolve("dump"));
             shell.ok("restore", root.resolve("dump"), "--replace");
             assertRestored(shell, client);
+        }
+    }
+
+    @Test
+    void pushAndPopTakeAWorkQueue(@TempDir Path root) {
+        try (MemoryNode node = MemoryNode.start(NodeOptions.ofMemory(32 << 20));
+                Leasehold client = Leasehold.connect("127.0.0.1:" + node.address().port())) {
+            Shell shell = new Shell("127.0.0.1:" + node.address().port());
+            var queue = client.workQueue("work", Codec.UTF_8).capacity(2).open();
+            long id = Long.parseLong(shell.ok("push", "work", "tomorrow", "--delay", "1d"));
+            shell.ok("push", "work", "now");
+            shell.fails(5, "capacity", "push", "work", "too many");
+            shell.fails(2, "needs a work queue", "push", "plain", "later", "--delay", "1s");
+            assertThat(shell.run("pop", "work", "--file", root.resolve("missing/file")).code()).isNotZero();
+
+            assertThat(shell.ok("pop", "work")).isEqualTo("now");
+            shell.fails(3, "no job that is ready", "pop", "work");
+            assertThat(queue.cancel(id)).isTrue();
+            assertThat(queue.counts().total()).isZero();
         }
     }
 

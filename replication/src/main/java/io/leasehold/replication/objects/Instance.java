@@ -147,8 +147,8 @@ public final class Instance<S, O, R> {
     /// Applies operations with the outcome that they would have in the given order.
     ///
     /// @param roomBytes how long those that may grow can be together; the others are refused
-    /// @param datesIds see [TimedState#dateIds]
-    public List<Answer> apply(List<byte[]> requests, long roomBytes, long timeMicros, boolean datesIds) throws ExecutionException {
+    /// @param isUpgraded whether no replica is of 0.3.0
+    public List<Answer> apply(List<byte[]> requests, long roomBytes, long timeMicros, boolean isUpgraded) throws ExecutionException {
         AtomicBoolean isBlocked = new AtomicBoolean();
         Callable<List<Answer>> entry = () -> {
             try {
@@ -159,8 +159,8 @@ public final class Instance<S, O, R> {
                 isBlocked.set(false);
                 if (state instanceof TimedState timed) {
                     timed.advance(timeMicros);
-                    if (datesIds) {
-                        timed.dateIds();
+                    if (isUpgraded) {
+                        timed.followCurrentRules();
                     }
                 }
                 run(steps, answers);
@@ -175,6 +175,22 @@ public final class Instance<S, O, R> {
             }
         };
         return type instanceof LibraryType ? Workers.runHere(entry) : workers.supervise(entry, finished::get, isBlocked::get);
+    }
+
+    /// Gives a [TimedState] the settings of a spec that has changed.
+    public void configure(Spec spec) throws ExecutionException {
+        if (state instanceof TimedState timed) {
+            Spec _ = Workers.runHere(() -> {
+                schedule.beginEntry(List.of());
+                try {
+                    timed.configure(spec);
+                    measure();
+                    return spec;
+                } finally {
+                    schedule.endEntry();
+                }
+            });
+        }
     }
 
     /// Decodes the operations, and answers those for which there is no room.

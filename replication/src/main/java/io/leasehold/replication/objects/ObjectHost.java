@@ -4,6 +4,7 @@ import com.google.common.base.Preconditions;
 import io.leasehold.structures.ObjectType;
 import io.leasehold.structures.internal.replicated.LibraryType;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
+import io.leasehold.structures.internal.replicated.protocol.Request;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
 import io.leasehold.structures.internal.value.ArrayCodec;
 import java.time.Duration;
@@ -82,21 +83,26 @@ public final class ObjectHost implements AutoCloseable {
     /// that cannot knows that its own code is at fault.
     ///
     /// @param isFull is asked if the change may grow
+    /// @param isUpgraded whether no replica is of 0.3.0
     /// @return `null` if it may be proposed
-    public @Nullable Answer refusal(Spec spec, byte[] operation, BooleanSupplier isFull) {
+    public @Nullable Answer refusal(Spec spec, byte[] operation, BooleanSupplier isFull, BooleanSupplier isUpgraded) {
+        return refusal(typeOf(spec), operation, isFull, isUpgraded);
+    }
+
+    private static <O> @Nullable Answer refusal(ObjectType<?, O, ?> type, byte[] bytes, BooleanSupplier isFull,
+            BooleanSupplier isUpgraded) {
         boolean mayGrow;
         try {
-            mayGrow = mayGrow(typeOf(spec), operation);
+            O operation = ArrayCodec.decode(type.operations(), bytes);
+            Preconditions.checkArgument(!type.isQuery(operation), "the client takes a query for a change");
+            if (type instanceof LibraryType<?, O, ?> own && own.needsUpgrade(operation) && !isUpgraded.getAsBoolean()) {
+                return Request.NOT_UPGRADED;
+            }
+            mayGrow = type.mayGrow(operation);
         } catch (Exception | Error e) {
             return Instance.failed(e, false);
         }
         return mayGrow && isFull.getAsBoolean() ? new Answer.Full() : null;
-    }
-
-    private static <O> boolean mayGrow(ObjectType<?, O, ?> type, byte[] bytes) {
-        O operation = ArrayCodec.decode(type.operations(), bytes);
-        Preconditions.checkArgument(!type.isQuery(operation), "the client takes a query for a change");
-        return type.mayGrow(operation);
     }
 
     /// Ends all waits for the code of types.

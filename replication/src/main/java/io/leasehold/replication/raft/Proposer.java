@@ -180,6 +180,23 @@ public final class Proposer {
         return read(query.slot(), spec, query.trustsClocks(), held -> ((HeldObject) held).query(query.operation()));
     }
 
+    /// Reads the settings of a structure. It does not attach one, since that takes memory.
+    public CompletableFuture<Response> settings(int slot, Spec listed) {
+        if (replica.find(slot) != null) {
+            return read(slot, listed, true, held -> CompletableFuture.completedFuture(Held.describe(held.spec())));
+        }
+        return propose(Command.repeatable(slot, new Operation.Count()), null, 0).thenApply(response -> switch (response.answer()) {
+            case Answer.Value _, Answer.Full _ ->
+                new Response(response.timeMicros(), Held.describe(Optional.ofNullable(replica.find(slot)).map(Held::spec).orElse(listed)));
+            default -> response;
+        });
+    }
+
+    /// Whether no member is of 0.3.0, and the next entry at the latest says so.
+    public boolean isUpgraded() {
+        return !replica.history().isEmpty() || node.mayLogTerms().getAsBoolean();
+    }
+
     /// Reads the events of this node's copy of a map, or waits for one.
     public CompletableFuture<Response> events(Request.Events asked, Spec spec) {
         if (asked.waits()) {
@@ -392,7 +409,7 @@ public final class Proposer {
     /// @return empty if this node cannot tell whether it counts
     private List<Answer> submit(long term, List<Entry.Item> items) {
         long proposedNanos = node.clock().getAsLong();
-        boolean namesTerm = term != namedTerm && (!replica.history().isEmpty() || node.mayLogTerms().getAsBoolean());
+        boolean namesTerm = term != namedTerm && isUpgraded();
         // The catalogue has no timers, and waits for the wall clocks: only those make its tokens grow through a restore.
         long timeMicros = group == Place.CATALOGUE.group() ? node.majorityMicros().get().orElse(0) : time.micros();
         Entry entry = new Entry(term, timeMicros, node.room().applyAsLong(group),

@@ -3,6 +3,7 @@ package io.leasehold.replication.state;
 import io.leasehold.replication.objects.ObjectHost;
 import io.leasehold.structures.internal.backup.ExportWriter;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
+import io.leasehold.structures.internal.replicated.protocol.Encoder;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
 import java.util.List;
@@ -10,7 +11,8 @@ import java.util.function.Supplier;
 
 /// One structure in a group. Only the applier changes it, and other threads may use the public methods.
 public abstract sealed class Held permits HeldTable, HeldObject {
-    final Entry.Attach origin;
+    /// With the settings that it has now.
+    volatile Entry.Attach origin;
 
     Held(Entry.Attach origin) {
         this.origin = origin;
@@ -46,6 +48,26 @@ public abstract sealed class Held permits HeldTable, HeldObject {
     }
 
     abstract Answer execute(Operation operation, Moment now);
+
+    Answer configure(Operation.Configure change, Moment now) {
+        try {
+            origin = new Entry.Attach(origin.slot(), spec().with(change), origin.seed());
+        } catch (IllegalArgumentException e) {
+            return new Answer.Invalid(String.valueOf(e.getMessage()));
+        }
+        followSettings(now);
+        return describe(spec());
+    }
+
+    /// The answer to [Operation.Configure].
+    public static Answer describe(Spec spec) {
+        Encoder out = new Encoder();
+        spec.encode(out);
+        return new Answer.Data(out.toBytes());
+    }
+
+    void followSettings(Moment now) {
+    }
 
     Answer misfit(Operation operation) {
         return new Answer.Invalid(operation.getClass().getSimpleName() + " does not fit '" + spec().name() + "'");

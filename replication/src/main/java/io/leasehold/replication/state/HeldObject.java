@@ -298,6 +298,18 @@ public final class HeldObject extends Held {
     }
 
     @Override
+    void followSettings(Moment now) {
+        Instance<?, ?, ?> running = instance;
+        try {
+            if (running != null) {
+                running.configure(spec());
+            }
+        } catch (ExecutionException e) {
+            suspend("entry " + now.index + " of its log failed", e.getCause());
+        }
+    }
+
+    @Override
     public boolean isReady(boolean isSecond) {
         Instance<?, ?, ?> running = instance;
         return running == null || running.isReady(isSecond);

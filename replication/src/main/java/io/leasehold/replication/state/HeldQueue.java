@@ -76,6 +76,13 @@ final class HeldQueue extends HeldTable {
         }
     }
 
+    /// The claims have to stay in the order in which they lapse.
+    @Override
+    void followSettings(Moment now) {
+        long latestMicros = now.timeMicros + spec().visibilityMicros();
+        claims.replaceAll((id, claim) -> new Claim(id, claim.receipt, Math.min(claim.lapseMicros, latestMicros)));
+    }
+
     @Override
     Answer execute(Operation operation, Moment now) {
         return switch (operation) {

@@ -142,7 +142,7 @@ public final class Structures extends Contents {
             // The leader attaches a structure before its first command, so only a lack of room leaves a slot empty.
             return dropped.contains(slot) ? new Answer.Missing("it was destroyed") : new Answer.Full();
         }
-        return held.execute(operation, now);
+        return operation instanceof Operation.Configure change ? held.configure(change, now) : held.execute(operation, now);
     }
 
     @Override

@@ -160,7 +160,7 @@ public final class ClientSource implements Dumper.Source {
                     leaveOut(Types.of(structure).orElseThrow(), out);
                 }
             } else {
-                new SpooledItems(spool, progress, out).write(structure);
+                new SpooledItems(spool, progress, out).write(cluster.withSettings(structure, spool));
             }
         }
     }

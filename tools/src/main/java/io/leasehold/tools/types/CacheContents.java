@@ -1,10 +1,12 @@
 package io.leasehold.tools.types;
 
 import com.google.common.collect.ImmutableMap;
+import io.leasehold.structures.Backups;
 import io.leasehold.structures.CacheBuilder;
 import io.leasehold.structures.CacheStats;
 import io.leasehold.structures.Job;
 import io.leasehold.structures.Leasehold;
+import io.leasehold.structures.RemoteCache;
 import java.time.Duration;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -28,7 +30,7 @@ final class CacheContents implements Contents {
 
     @Override
     public Map<String, Long> size(Leasehold client, Item.Structure structure) {
-        CacheStats stats = builder(client, structure).open().stats();
+        CacheStats stats = existing(client, structure).stats();
         return ImmutableMap.<String, Long>builder().putAll(structure.options()).put("size", stats.size()).put("storedBytes", stats.bytes())
                 .put("hits", stats.hits()).put("misses", stats.misses()).put("loads", stats.loads()).put("evictions", stats.evictions())
                 .put("expirations", stats.expirations()).buildOrThrow();
@@ -36,7 +38,14 @@ final class CacheContents implements Contents {
 
     @Override
     public void dump(Job job, Item.Structure structure, Consumer<Item> out) {
-        MapContents.dump(job, builder(job.client(), structure).open().asMap(), out);
+        try (RemoteCache<byte[], byte[]> cache = existing(job.client(), structure)) {
+            MapContents.dump(job, Backups.entriesOf(cache), out);
+        }
+    }
+
+    /// A reader states no setting, which would undo a change that has come meanwhile.
+    private static RemoteCache<byte[], byte[]> existing(Leasehold client, Item.Structure structure) {
+        return client.cache(structure.name(), structure.codec(0), structure.codec(1)).failIfLost().mustExist().open();
     }
 
     @Override

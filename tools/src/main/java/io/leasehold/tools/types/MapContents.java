@@ -12,6 +12,7 @@ import java.math.RoundingMode;
 import java.time.Duration;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /// The entries of a hash map, with their times to live.
 final class MapContents implements Contents {
@@ -43,9 +44,13 @@ final class MapContents implements Contents {
 
     static void dump(Job job, RemoteHashMap<byte[], byte[]> map, Consumer<Item> out) {
         try (map) {
-            map.scan().forEach(entry -> out.accept(new Item.Entry(entry.key(), entry.value(),
-                    entry.timeToLive().isZero() ? 0 : job.clock().millis() + entry.timeToLive().toMillis())));
+            dump(job, map.scan(), out);
         }
+    }
+
+    static void dump(Job job, Stream<RemoteHashMap.Scanned<byte[], byte[]>> entries, Consumer<Item> out) {
+        entries.forEach(entry -> out.accept(new Item.Entry(entry.key(), entry.value(),
+                entry.timeToLive().isZero() ? 0 : job.clock().millis() + entry.timeToLive().toMillis())));
     }
 
     @Override

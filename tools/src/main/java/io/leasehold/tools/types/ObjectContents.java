@@ -49,7 +49,7 @@ final class ObjectContents implements Contents {
     @Override
     public Target restore(Job job, Item.Structure structure, int replicas) {
         BackupClient cluster = Backups.of(job.client(), LOAD_TIMEOUT);
-        Structure object = cluster.create(spec(structure), replicas);
+        Structure object = cluster.create(spec(structure), replicas, structure.capacity());
         AtomicLong offset = new AtomicLong();
         AtomicBoolean hasSnapshot = new AtomicBoolean();
         return Target.ofBytes(pieces -> {

@@ -6,7 +6,8 @@ import io.leasehold.structures.QueueOptions;
 import io.leasehold.structures.RemoteQueue;
 import java.time.Duration;
 import java.util.Map;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 
 /// The elements of a queue, with those that are not acknowledged yet.
@@ -38,7 +39,7 @@ final class QueueContents implements Contents {
         QueueOptions _ = options(structure);
     }
 
-    /// A queue stores a visibility timeout even if it does not use it, and refuses an opener that names another.
+    /// A queue stores a visibility timeout even if it does not use it.
     private static QueueOptions options(Item.Structure structure) {
         QueueOptions usual = QueueOptions.bounded((int) structure.capacity()).withTimeout(LOAD_TIMEOUT);
         QueueOptions stored = usual.withSlotsPerSegment(structure.option("slotsPerSegment", usual.slotsPerSegment()))
@@ -49,26 +50,17 @@ final class QueueContents implements Contents {
     @Override
     public Target restore(Job job, Item.Structure structure, int replicas) {
         QueueBuilder<byte[]> builder = job.client().queue(structure.name(), structure.codec(0)).options(options(structure));
-        RemoteQueue<byte[]> queue = (replicas == 0 ? builder : builder.replicas(replicas)).open();
-        AtomicLong room = new AtomicLong(structure.capacity());
+        AtomicReference<RemoteQueue<byte[]>> queue = new AtomicReference<>((replicas == 0 ? builder : builder.replicas(replicas)).open());
+        // A handle takes a second to follow a change by another.
+        Headroom headroom = new Headroom(structure.capacity(), QueueOptions.UNBOUNDED,
+                capacity -> Objects.requireNonNull(queue.getAndSet(builder.mustExist().capacity((int) capacity).open())).close());
         return Target.ofBytes(elements -> {
-            int fitting = Math.clamp(room.getAndAdd(-elements.size()), 0, elements.size());
-            queue.addAll(elements.subList(0, fitting));
-            elements.subList(fitting, elements.size()).forEach(element -> putWhenThereIsRoom(queue, element, job.progress()));
-        }, queue::close);
-    }
-
-    /// A bounded queue may have held more than its capacity, with the elements that consumers had not acknowledged.
-    private static void putWhenThereIsRoom(RemoteQueue<byte[]> queue, byte[] element, Progress progress) {
-        try {
-            if (!queue.offer(element)) {
-                progress.warn("queue '" + queue.name() + "' is full, and the restore waits until a consumer makes room");
-                queue.put(element);
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IllegalStateException("the restore was interrupted", e);
-        }
+            headroom.take(elements.size());
+            Objects.requireNonNull(queue.get()).addAll(elements);
+        }, () -> {
+            headroom.close();
+            Objects.requireNonNull(queue.get()).close();
+        });
     }
 
     @Override

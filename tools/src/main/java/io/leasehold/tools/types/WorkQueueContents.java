@@ -25,14 +25,14 @@ final class WorkQueueContents implements Contents {
 
     @Override
     public Map<String, Long> size(Leasehold client, Item.Structure structure) {
-        RemoteWorkQueue.Counts counts = builder(client, structure).open().counts();
+        RemoteWorkQueue.Counts counts = existing(client, structure).open().counts();
         return ImmutableMap.of(MAX_DELIVERIES, (long) structure.option(MAX_DELIVERIES, 0), "size", counts.total(), "ready", counts.ready(),
                 "delayed", counts.delayed(), "inFlight", counts.inFlight(), "deadLetters", counts.deadLetters());
     }
 
     @Override
     public void dump(Job job, Item.Structure structure, Consumer<Item> out) {
-        try (RemoteWorkQueue<byte[]> queue = builder(job.client(), structure).open()) {
+        try (RemoteWorkQueue<byte[]> queue = existing(job.client(), structure).open()) {
             Backups.piecesOf(queue, job.clock()).forEach(piece -> out.accept(new Item.Bytes(piece)));
         }
     }
@@ -46,7 +46,20 @@ final class WorkQueueContents implements Contents {
     public Target restore(Job job, Item.Structure structure, int replicas) {
         WorkQueueBuilder<byte[]> builder = builder(job.client(), structure).timeout(LOAD_TIMEOUT);
         RemoteWorkQueue<byte[]> queue = (replicas == 0 ? builder : builder.replicas(replicas)).open();
-        return Target.ofBytes(pieces -> Backups.addPieces(queue, pieces, job.clock()), queue::close);
+        Headroom headroom = new Headroom(structure.capacity() == 0 ? Long.MAX_VALUE : structure.capacity(), Long.MAX_VALUE,
+                capacity -> existing(job.client(), structure).timeout(LOAD_TIMEOUT).capacity(capacity).open().close());
+        return Target.ofBytes(pieces -> {
+            headroom.take(pieces.size());
+            Backups.addPieces(queue, pieces, job.clock());
+        }, () -> {
+            queue.close();
+            headroom.close();
+        });
+    }
+
+    /// A reader states no setting, which would undo a change that has come meanwhile.
+    private static WorkQueueBuilder<byte[]> existing(Leasehold client, Item.Structure structure) {
+        return client.workQueue(structure.name(), structure.codec(0)).mustExist();
     }
 
     private static WorkQueueBuilder<byte[]> builder(Leasehold client, Item.Structure structure) {

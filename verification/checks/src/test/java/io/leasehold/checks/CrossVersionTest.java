@@ -130,6 +130,32 @@ final class CrossVersionTest {
         }
     }
 
+    @Test
+    void loadsAndJobsFallBackOrFailClearly_atANodeOf030(@TempDir Path directory) throws Exception {
+        try (Nodes nodes = Nodes.startDurable(List.of(V0_3_0), directory);
+                Leasehold client = DurableClient.connect(Link.TCP, nodes.addresses())) {
+            var cache = client.cache("cache", Codec.INT, Codec.INT).maximumSize(10).open();
+            assertThat(cache.get(1, _ -> 1)).isOne();
+            assertThat(cache.getAll(List.of(1, 2), _ -> Map.of(2, 2))).isEqualTo(Map.of(1, 1, 2, 2));
+            assertThat(cache.asMap().computeIfAbsent(3, _ -> 3)).isEqualTo(3);
+            assertThat(cache.asMap()).hasSize(3);
+            cache.evictUnlessWritten(List.of(1), Duration.ofMillis(1));
+            Await.until(DurableData.TIMEOUT, "the entry is gone", () -> cache.get(1) == null);
+            assertThatIllegalArgumentException().isThrownBy(client.cache("cache", Codec.INT, Codec.INT).maximumSize(20)::open)
+                    .withMessageContaining("0.3.0");
+
+            for (int replicas = 0; replicas <= 1; replicas++) {
+                var builder = client.workQueue("work" + replicas, Codec.INT).timeout(DurableData.TIMEOUT).capacity(5);
+                var jobs = (replicas == 0 ? builder : builder.replicas(1)).open();
+                assertThatThrownBy(() -> jobs.submit(1)).isInstanceOf(UnsupportedOperationException.class);
+                assertThatIllegalArgumentException().isThrownBy(builder.capacity(6)::open).withMessageContaining("0.3.0");
+                jobs.add(1);
+                assertThat(jobs.receive(DurableData.TIMEOUT).reject("unpaid")).isTrue();
+                assertThat(jobs.deadLetters()).singleElement().matches(job -> job.reason().isEmpty());
+            }
+        }
+    }
+
     /// Each write needs both members, so that two make the smallest cluster in which the versions must work together.
     @Test
     void aDurableClusterIsUpgradedNodeByNode_underClientsOfBothVersions(@TempDir Path directory) throws Exception {

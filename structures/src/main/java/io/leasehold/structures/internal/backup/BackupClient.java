@@ -2,12 +2,14 @@ package io.leasehold.structures.internal.backup;
 
 import com.google.common.base.Preconditions;
 import com.google.common.collect.Maps;
+import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.structures.internal.inventory.StructureTypes;
 import io.leasehold.structures.internal.replicated.Checkups;
 import io.leasehold.structures.internal.replicated.ClusterClient;
 import io.leasehold.structures.internal.replicated.Peers;
+import io.leasehold.structures.internal.replicated.StoredSettings;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.replicated.protocol.Place;
@@ -49,6 +51,17 @@ public final class BackupClient {
         Map<String, Structure> readable = Maps.uniqueIndex(catalogue.list(), structure -> structure.spec().name());
         // One that the policy hides must be refused later, and not pass for destroyed.
         return names.stream().flatMap(name -> Optional.ofNullable(readable.get(name)).or(() -> catalogue.find(name)).stream()).toList();
+    }
+
+    /// Returns a structure that the spool has with its present settings, or notes there why it cannot.
+    public Structure withSettings(Structure listed, Spool spool) {
+        Place place = listed.places().getFirst();
+        try {
+            return spool.has(place) ? catalogue.current(listed, true) : listed;
+        } catch (NodeUnavailableException | NoSuchNameException e) {
+            spool.noteFlaw(place, "it has the settings that it was created with: " + e.getMessage());
+            return listed;
+        }
     }
 
     /// Puts structures of a group into the spool as of one moment, or notes there why it cannot. It begins anew if the leader fails.
@@ -142,10 +155,15 @@ public final class BackupClient {
     }
 
     /// Creates an object without having its type.
-    public Structure create(Spec object, int replicas) {
+    ///
+    /// @param shapeDigest of the elements of one that [is keyed][Spec#isKeyed]; 0 for none
+    public Structure create(Spec object, int replicas, long shapeDigest) {
         Description wanted = Description.of(StructureTypes.OBJECT, object.name(), object.codecs().toArray(String[]::new));
         Structure found = catalogue.open(wanted, HandleSettings.DEFAULT.withReplicas(replicas)).orElseThrow();
         Preconditions.checkState(found.spec().equals(object), "another client has created '%s' meanwhile", object.name());
+        if (object.isKeyed() && shapeDigest != 0) {
+            Spec _ = new StoredSettings(client, found).change(new Operation.Configure(shapeDigest, 0, 0));
+        }
         return found;
     }
 }

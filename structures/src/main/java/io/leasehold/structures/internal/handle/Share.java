@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /// One handle's share in a store, which has the leases and caches. The last handle to close closes the store. Thread-safe.
@@ -63,6 +64,17 @@ public final class Share<S extends Share.Store> {
     public S get() {
         Preconditions.checkState(!isClosed.get(), "the handle of '%s' is closed", name);
         return shared.store;
+    }
+
+    /// Returns this share after a last step of opening, or closes it if that fails.
+    public Share<S> after(Consumer<S> step) {
+        try {
+            step.accept(get());
+            return this;
+        } catch (RuntimeException e) {
+            close();
+            throw e;
+        }
     }
 
     public void close() {

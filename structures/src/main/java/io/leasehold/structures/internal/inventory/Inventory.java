@@ -3,6 +3,7 @@ package io.leasehold.structures.internal.inventory;
 import com.google.common.base.Suppliers;
 import com.google.common.collect.Streams;
 import io.leasehold.lease.AccessPolicy;
+import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NameEntry;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.NodeUnavailableException;
@@ -12,6 +13,7 @@ import io.leasehold.lease.Session;
 import io.leasehold.lease.internal.names.ReservedNames;
 import io.leasehold.structures.internal.lock.ClusterLocks;
 import io.leasehold.structures.internal.lock.LockType;
+import io.leasehold.structures.internal.replicated.protocol.Spec;
 import io.leasehold.structures.internal.replicated.protocol.Structure;
 import io.leasehold.structures.internal.retry.Retry;
 import io.leasehold.structures.internal.retry.TimeLimit;
@@ -22,8 +24,10 @@ import io.leasehold.structures.internal.type.Replication;
 import io.leasehold.structures.internal.type.StructureType;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -32,6 +36,7 @@ import java.util.stream.Stream;
 public final class Inventory {
     private final Opener opener;
     private final Supplier<List<String>> namesAtNodes = Suppliers.memoize(this::namesAtNodes);
+    private final Set<Integer> silentGroups = new HashSet<>();
 
     /// A structure, and where it lies. `StructureInfo` explains the components.
     public record Found(Description description, int replicas, int partitions, long bytes, boolean isOfCluster) {
@@ -53,8 +58,9 @@ public final class Inventory {
     }
 
     public Stream<Found> list() {
-        List<Structure> replicated = opener.replication(TimeLimit.DEFAULT).map(Replication::list).orElse(List.of());
-        return Streams.concat(replicated.stream().map(this::of), replicatedLocks(), unreplicated()).filter(found -> !isOfCommands(found));
+        List<Found> replicated = opener.replication(TimeLimit.DEFAULT)
+                .map(catalogue -> catalogue.list().stream().map(one -> of(catalogue, one)).toList()).orElse(List.of());
+        return Streams.concat(replicated.stream(), replicatedLocks(), unreplicated()).filter(found -> !isOfCommands(found));
     }
 
     /// The locks by which commands take turns belong to no program.
@@ -93,7 +99,7 @@ public final class Inventory {
 
     public Optional<Found> describe(String name) {
         String lock = ReservedNames.LOCK_PREFIX + name;
-        return opener.replication(TimeLimit.DEFAULT).flatMap(catalogue -> catalogue.find(name)).map(this::of)
+        return opener.replication(TimeLimit.DEFAULT).flatMap(catalogue -> catalogue.find(name).map(one -> of(catalogue, one)))
                 .or(() -> home(AccessPolicy.Kind.HEAP, name).heap(name, 0)).or(() -> home(AccessPolicy.Kind.NAMED, name).memory(name))
                 .or(() -> replicatedLock(name)).or(() -> home(AccessPolicy.Kind.NAMED, lock).memory(lock));
     }
@@ -107,8 +113,19 @@ public final class Inventory {
         }
     }
 
-    private Found of(Structure structure) {
-        return new Found(opener.recognise(structure.spec()), structure.replicas(), structure.places().size(), 0);
+    /// A structure whose group has no leader is listed too, with the settings that it was created with.
+    private Found of(Replication catalogue, Structure listed) {
+        Spec spec = listed.spec();
+        try {
+            if (!spec.isKeyed() && !silentGroups.contains(listed.places().getFirst().group())) {
+                spec = catalogue.current(listed, false).spec();
+            }
+        } catch (NodeUnavailableException _) {
+            silentGroups.add(listed.places().getFirst().group());
+        } catch (LeaseException _) {
+            // It was destroyed meanwhile, or the principal may not read it.
+        }
+        return new Found(opener.recognise(spec), listed.replicas(), listed.places().size(), 0);
     }
 
     private Stream<Found> replicatedLocks() {

@@ -67,18 +67,23 @@ public final class BlockImage<K, V> {
 
     /// Puts the value in, in place of one that is in, and seals the block.
     ///
+    /// @param stored see [Intent#storedValue()]
     /// @param expiry see `ExpiryClock`
     /// @throws IllegalArgumentException if the value is too long
-    void value(V value, long expiry) {
+    void value(V value, @Nullable MemorySegment stored, long expiry) {
         hasValue = false;
-        valueBytes = codecs.values().encodedBytes(value);
+        valueBytes = stored == null ? codecs.values().encodedBytes(value) : (int) stored.byteSize();
         if (valueBytes > KeyValueBlock.VALUE_BYTES_MAX && valueBytes > codecs.valueBytesMax()) {
             throw new IllegalArgumentException(
                     "value of " + valueBytes + " bytes is longer than the limit of " + KeyValueBlock.VALUE_BYTES_MAX);
         }
         int start = KeyValueBlock.HEADER_BYTES + keyBytes;
         reserve(start + valueBytes);
-        codecs.values().encode(value, segment.asSlice(start, valueBytes));
+        if (stored == null) {
+            codecs.values().encode(value, segment.asSlice(start, valueBytes));
+        } else {
+            segment.asSlice(start, valueBytes).copyFrom(stored);
+        }
         KeyValueBlock.seal(segment, buffer, check, codecs.keyId(), codecs.valueId(), keyBytes, valueBytes, hash, expiry);
         hasValue = true;
     }

@@ -5,6 +5,7 @@ import io.leasehold.structures.AccessPath;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.MapOptions;
 import io.leasehold.structures.internal.handle.Share;
+import io.leasehold.structures.internal.map.layout.CacheSettings;
 import io.leasehold.structures.internal.map.layout.MapRoot;
 import io.leasehold.structures.internal.map.layout.MapTraits;
 import io.leasehold.structures.internal.map.managed.Counts;
@@ -26,13 +27,15 @@ import java.util.TreeMap;
 public record CacheType(String name, Root root) implements HeapType {
     public static final CacheType TYPE = new CacheType("cache", MapType.TYPE.root());
 
-    /// Opens a cache, whose store is an [UnreplicatedMap]. If it exists and the call `isStrict`, it must have `traits`.
+    /// Opens a cache, whose store is an [UnreplicatedMap], and sets what is `stated`.
     public <K, V> Share<MapStore<K, V>> open(Opener opener, String cache, MapCodecs<K, V> codecs, MapOptions options, AccessPath path,
-            MapTraits traits, boolean isStrict, HandleSettings settings) {
+            CacheSettings stated, HandleSettings settings) {
         Description wanted = Description.of(this, cache, codecs.keys().name(), codecs.values().name());
-        return opener.open(wanted, settings.with(MapRoot.limitOf(options)), List.of(codecs, options, path, traits, isStrict), (_, _) -> {
-            throw new AssertionError("no replicated structure is a cache");
-        }, new MapOpening<>(codecs, options, path, 0, new WantedTraits(traits, isStrict)));
+        return opener.<MapStore<K, V>>open(wanted, settings.with(MapRoot.limitOf(options)), List.of(codecs, options, path, stated),
+                (_, _) -> {
+                    throw new AssertionError("no replicated structure is a cache");
+                }, new MapOpening<>(codecs, options, path, 0, new WantedTraits(stated)))
+                .after(store -> ((UnreplicatedMap<K, V>) store).configure(stated));
     }
 
     /// The statistics of the caches at one node, with the partitions of each added up. It creates nothing.

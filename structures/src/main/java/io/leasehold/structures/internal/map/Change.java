@@ -63,6 +63,7 @@ public final class Change<V> implements Intent<V> {
     private final @Nullable Predicate<MemorySegment> expected;
     private long lifeNanos;
     private @Nullable MemorySegment storedKey;
+    private @Nullable MemorySegment storedValue;
     private @Nullable V previous;
     private boolean wasPresent;
     private Action action = Action.KEEP;
@@ -138,6 +139,7 @@ public final class Change<V> implements Intent<V> {
     public void become(Kind newKind, @Nullable V newValue, long newLifeNanos) {
         kind = newKind;
         storedKey = null;
+        storedValue = null;
         value = newValue;
         lifeNanos = newLifeNanos;
         previous = null;
@@ -240,6 +242,17 @@ public final class Change<V> implements Intent<V> {
     @Override
     public @Nullable MemorySegment storedKey() {
         return storedKey;
+    }
+
+    /// See [#storedValue()].
+    public Change<V> writing(@Nullable MemorySegment bytes) {
+        storedValue = bytes;
+        return this;
+    }
+
+    @Override
+    public @Nullable MemorySegment storedValue() {
+        return storedValue;
     }
 
     @Override

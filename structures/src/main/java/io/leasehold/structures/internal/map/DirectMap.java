@@ -11,13 +11,17 @@ import io.leasehold.structures.internal.handle.Pinned;
 import io.leasehold.structures.internal.map.feed.Event;
 import io.leasehold.structures.internal.map.feed.EventPage;
 import io.leasehold.structures.internal.map.feed.Position;
+import io.leasehold.structures.internal.map.layout.CacheSettings;
 import io.leasehold.structures.internal.map.layout.MapRoot;
+import io.leasehold.structures.internal.map.layout.MapTraits;
 import io.leasehold.structures.internal.map.managed.Counts;
+import io.leasehold.structures.internal.map.managed.KeyCall;
 import io.leasehold.structures.internal.map.managed.ManagedCalls;
 import io.leasehold.structures.internal.map.state.MapCodecs;
 import io.leasehold.structures.internal.map.state.MapContext;
 import io.leasehold.structures.internal.memory.leased.HeapMemory;
 import io.leasehold.structures.internal.retry.Pacing;
+import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.HashMap;
@@ -27,6 +31,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /// A map whose handle changes the entries in remote memory itself, or has the node do the same by calls. Thread-safe.
@@ -92,6 +97,40 @@ public final class DirectMap<K, V> implements UnreplicatedMap<K, V> {
     @Override
     public <T extends @Nullable Object> T onKey(byte[] key, Function<DirectMap<K, V>, T> use) {
         return use.apply(this);
+    }
+
+    @Override
+    public int partitionOf(byte[] key) {
+        return 0;
+    }
+
+    @Override
+    public void configure(CacheSettings stated) {
+        if (!stated.equals(CacheSettings.NONE)) {
+            calls.run(map -> map.configure(stated));
+        }
+    }
+
+    /// See [MapEngine#adopt].
+    void adopt(MapTraits traits) {
+        calls.run(map -> map.adopt(traits));
+    }
+
+    @Override
+    public void requireCurrentNodes(String obstacle) {
+        handle().engine().requireCurrent(obstacle);
+    }
+
+    @Override
+    public void endLoads() {
+        if (handle().engine().isCache()) {
+            ByteBuffer _ = update("a removal", ManagedCalls.endLoads());
+        }
+    }
+
+    @Override
+    public void clearNearCache() {
+        context().near().clear();
     }
 
     @Override
@@ -195,13 +234,40 @@ public final class DirectMap<K, V> implements UnreplicatedMap<K, V> {
 
     /// The statistics of a cache, with this handle's reads so far.
     public Counts counts() {
-        reports.send();
+        reports.flush();
         return calls.call(map -> map.managedCalls().counts());
     }
 
-    /// Makes an update of [ManagedCalls], and returns its results.
-    public ByteBuffer update(String operation, ByteBuffer request) {
-        return calls.call(map -> new Insistence(map, operation).<ByteBuffer>until(() -> map.link().call(request, true)));
+    private ByteBuffer update(String operation, ByteBuffer request) {
+        return calls.call(map -> map.update(operation, request));
+    }
+
+    /// Has the node run the first of some calls, one at least, and returns a reply for each that it has run.
+    public List<KeyCall.Reply> run(String operation, List<KeyCall> some) {
+        return calls.call(map -> {
+            try {
+                return ManagedCalls.run(some, map.link().isCurrent(), request -> map.update(operation, request));
+            } finally {
+                MapContext<K, V> context = map.context();
+                for (int i = 0; context.near().isOn() && i < some.size(); i++) {
+                    if (some.get(i).mayChangeEntry()) {
+                        context.near().invalidate(context.hasher().hashBytesToLong(some.get(i).key()));
+                    }
+                }
+            }
+        });
+    }
+
+    /// Returns the entries of a scan with the time that they would live if they were read all the while.
+    public List<MapScan.Found<K, V>> withDeadlines(List<MapScan.Found<K, V>> group) {
+        return calls.call(map -> {
+            if (!map.isCache() || !map.link().isCurrent() || group.isEmpty()) {
+                return group;
+            }
+            long[] lives = map.managedCalls().lives(group.stream().map(found -> found.key().bytes().toArray(ValueLayout.JAVA_BYTE))
+                    .mapToLong(map.context().hasher()::hashBytesToLong).toArray());
+            return IntStream.range(0, lives.length).mapToObj(i -> lives[i] < 0 ? group.get(i) : group.get(i).living(lives[i])).toList();
+        });
     }
 
     /// Gives the entry of a cache another time to live, and returns whether there is one.
@@ -220,7 +286,7 @@ public final class DirectMap<K, V> implements UnreplicatedMap<K, V> {
 
     @Override
     public void close() {
-        reports.send();
+        reports.flush();
         janitor.close();
         calls.close();
     }

@@ -162,7 +162,11 @@ public final class HotKeys<K, V> {
             Codec<V> values = codecs.values();
             Change<V> change;
             if (base == null) {
-                change = last == null ? Change.contains(values) : Change.putIfAbsent(values, last.value(), lifeNanos);
+                if (last == null) {
+                    // Unlike a read, this ends a load of the key.
+                    return store.get().run(operation, key.value(), new Remapping<>(values, null, null, 0).at(key)).result() == null;
+                }
+                change = Change.putIfAbsent(values, last.value(), lifeNanos);
             } else if (last == null) {
                 change = Change.remove(values, Expected.exactly(base));
             } else {

@@ -67,4 +67,7 @@ sealed interface Intent<V> permits Change, Remapping {
 
     /// The value to write, after [Action#WRITE].
     V value();
+
+    /// The bytes to write in place of the encoding of [#value()], if they differ from it.
+    @Nullable MemorySegment storedValue();
 }

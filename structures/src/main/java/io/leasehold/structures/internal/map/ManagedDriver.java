@@ -7,6 +7,7 @@ import io.leasehold.structures.internal.value.Expected;
 import io.leasehold.structures.internal.value.Stored;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -14,6 +15,10 @@ import org.jspecify.annotations.Nullable;
 
 /// Carries out the operations of a managed map. Writes are always calls, and reads take the handle's path. Thread-safe.
 record ManagedDriver<K, V>(MapEngine<K, V> map, ReadReports<K, V> reports) {
+    /// A removal that expects this value changes nothing, but ends a load of its key as any write does.
+    private static final MemorySegment NO_VALUE =
+            MemorySegment.ofArray(HexFormat.of().parseHex("9c1d5e77b04a43f2a6e8d3017fb52c9e48a07b6d13f9c25e80d4a1376be9f05c"));
+
     @Nullable V get(K key) {
         if (calls().isReady(false, 1)) {
             Change<V> get = Change.get(values());
@@ -28,8 +33,8 @@ record ManagedDriver<K, V>(MapEngine<K, V> map, ReadReports<K, V> reports) {
     }
 
     private void noteRead(K key, boolean isHit) {
-        if (map.context().root().traits().isCache()) {
-            reports.add(isHit, isHit ? hashOf(key, null) : 0);
+        if (map.isCache()) {
+            reports.add(isHit, isHit ? hashOf(key, null) : 0, map.context().root().traits());
         }
         reports.keepNearCache(map.context());
     }
@@ -100,6 +105,7 @@ record ManagedDriver<K, V>(MapEngine<K, V> map, ReadReports<K, V> reports) {
         final K key;
         private final Intent<V> intent;
         private @Nullable MemorySegment found;
+        private boolean isEndingLoad;
         private Change<V> step = Change.get(values());
 
         Decision(K key, Intent<V> intent) {
@@ -109,6 +115,7 @@ record ManagedDriver<K, V>(MapEngine<K, V> map, ReadReports<K, V> reports) {
 
         Change<V> read() {
             found = null;
+            isEndingLoad = false;
             return next(Change.contains(values(), bytes -> {
                 found = bytes;
                 return true;
@@ -118,15 +125,24 @@ record ManagedDriver<K, V>(MapEngine<K, V> map, ReadReports<K, V> reports) {
         /// Returns the read, which is done, if there is nothing to change.
         Change<V> write() {
             if (found == null) {
-                return intent.absent() == Intent.Action.KEEP ? step
-                        : next(Change.putIfAbsent(values(), intent.value(), intent.lifeNanos()));
+                return intent.absent() != Intent.Action.KEEP ? next(Change.putIfAbsent(values(), intent.value(), intent.lifeNanos()))
+                        : map.isCache() ? endLoad() : step;
             }
             Expected same = new Expected(found, _ -> false);
             return switch (intent.present(found)) {
                 case KEEP -> step;
-                case WRITE -> next(Change.replace(values(), same, intent.value(), intent.lifeNanos()));
+                case WRITE -> next(Change.replace(values(), same, intent.value(), intent.lifeNanos()).writing(intent.storedValue()));
                 case REMOVE -> next(Change.remove(values(), same));
             };
+        }
+
+        /// A load may have stored its value since the read, and the intent then has to see that.
+        private Change<V> endLoad() {
+            isEndingLoad = true;
+            return next(Change.remove(values(), new Expected(NO_VALUE, bytes -> {
+                found = bytes;
+                return false;
+            })));
         }
 
         private Change<V> next(Change<V> change) {
@@ -136,7 +152,7 @@ record ManagedDriver<K, V>(MapEngine<K, V> map, ReadReports<K, V> reports) {
         }
 
         boolean conclude() {
-            boolean isDone = step.isDone() && (step.hasChanged() || !step.writes());
+            boolean isDone = step.isDone() && (isEndingLoad ? found == null : step.hasChanged() || !step.writes());
             if (isDone) {
                 intent.done();
             }

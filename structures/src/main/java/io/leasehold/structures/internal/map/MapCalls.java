@@ -141,7 +141,9 @@ final class MapCalls<K, V> {
             }
             MemorySegment stored = change.storedKey();
             int keyBytes = stored != null ? (int) stored.byteSize() : keyCodec.encodedBytes(key);
-            int valueBytes = change.kind().hasValue() ? valueCodec.encodedBytes(change.value()) : 0;
+            MemorySegment value = change.storedValue();
+            int valueBytes = value != null ? (int) value.byteSize()
+                    : change.kind().hasValue() ? valueCodec.encodedBytes(change.value()) : 0;
             plan[planned + 1] = keyBytes;
             plan[planned + 2] = valueBytes;
             long entryBytes = (long) keyBytes + valueBytes;
@@ -174,7 +176,13 @@ final class MapCalls<K, V> {
                 keyCodec.encode(keys.get(plan[at]), key);
             }
             if (change.kind().hasValue()) {
-                valueCodec.encode(change.value(), StructureCalls.putRoom(message, whole, plan[at + 2]));
+                MemorySegment room = StructureCalls.putRoom(message, whole, plan[at + 2]);
+                MemorySegment value = change.storedValue();
+                if (value != null) {
+                    room.copyFrom(value);
+                } else {
+                    valueCodec.encode(change.value(), room);
+                }
                 if (change.lifeNanos() > 0) {
                     // The handle's janitor has to know, also if the response is lost.
                     context.expiry().note();

@@ -1,16 +1,23 @@
 package io.leasehold.structures.internal.map;
 
+import com.google.common.base.Preconditions;
+import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.structures.AccessPath;
 import io.leasehold.structures.internal.handle.CallLink;
 import io.leasehold.structures.internal.handle.Engine;
 import io.leasehold.structures.internal.handle.StructureCalls;
+import io.leasehold.structures.internal.map.layout.CacheSettings;
 import io.leasehold.structures.internal.map.layout.MapRoot;
+import io.leasehold.structures.internal.map.layout.MapTraits;
+import io.leasehold.structures.internal.map.layout.NewMap;
 import io.leasehold.structures.internal.map.managed.ManagedCalls;
 import io.leasehold.structures.internal.map.resize.Resizer;
 import io.leasehold.structures.internal.map.state.MapContext;
 import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.memory.Sweeper;
+import io.leasehold.structures.internal.retry.RetryBudget;
 import io.leasehold.structures.internal.retry.TimeLimit;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 
 /// The operations of a map on one memory. Thread-safe.
@@ -43,6 +50,50 @@ public record MapEngine<K, V>(MapContext<K, V> context, Resizer resizer, CallLin
 
     boolean isManaged() {
         return context.root().traits().isManaged();
+    }
+
+    boolean isCache() {
+        return context.root().traits().isCache();
+    }
+
+    /// Sets what is stated of a cache that has no partitions, unless the principal may only read it.
+    void configure(CacheSettings stated) {
+        if (stated.equals(CacheSettings.NONE)) {
+            return;
+        }
+        MapTraits found = MapRoot.open(context.memory(), context.options(), context.codecs().keys().name(),
+                context.codecs().values().name(), NewMap.DEFAULT).traits();
+        RetryBudget budget = context.budget("changing the settings");
+        try {
+            for (int changes = 0; !stated.applyTo(found).equals(found); changes++) {
+                if (changes > 0) {
+                    budget.lostRace();
+                }
+                context.memory().requireWritable();
+                requireCurrent("has " + found + ", which cannot change");
+                found = adopt(stated.applyTo(found));
+            }
+        } catch (AccessDeniedException _) {
+            // A reader takes the cache as it is.
+        }
+    }
+
+    void requireCurrent(String obstacle) {
+        Preconditions.checkArgument(link.isCurrent(), "'%s' %s while a node is of 0.3.0; upgrade that first", context.name(), obstacle);
+    }
+
+    /// Has the node take these traits unless it has later ones, and returns those that it has when it has evicted down to their bound.
+    MapTraits adopt(MapTraits traits) {
+        ByteBuffer results;
+        do {
+            results = update("changing the settings", ManagedCalls.configure(traits));
+        } while (results.get() != 0);
+        return ManagedCalls.getTraits(results);
+    }
+
+    /// Makes an update of [ManagedCalls], and returns its results.
+    ByteBuffer update(String operation, ByteBuffer request) {
+        return new Insistence(this, operation).<ByteBuffer>until(() -> link.call(request, true));
     }
 
     ManagedCalls managedCalls() {

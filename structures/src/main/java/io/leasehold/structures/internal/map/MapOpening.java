@@ -11,6 +11,7 @@ import io.leasehold.structures.Protection;
 import io.leasehold.structures.internal.handle.CallLink;
 import io.leasehold.structures.internal.handle.Replaceable;
 import io.leasehold.structures.internal.handle.Share;
+import io.leasehold.structures.internal.map.layout.CacheSettings;
 import io.leasehold.structures.internal.map.layout.MapRoot;
 import io.leasehold.structures.internal.map.layout.MapTraits;
 import io.leasehold.structures.internal.map.layout.NewMap;
@@ -40,8 +41,10 @@ record MapOpening<K, V>(MapCodecs<K, V> codecs, MapOptions options, AccessPath p
                 CallLink.requireEngine(memory);
             }
             MapContext<K, V> context = MapContext.open(name, memory, options, codecs.keys(), codecs.values(), fresh);
-            traits.accept(name, context.root().traits());
-            return MapEngine.of(context, path);
+            CacheSettings again = traits.accept(name, context.root().traits());
+            MapEngine<K, V> engine = MapEngine.of(context, path);
+            engine.configure(again);
+            return engine;
         }, DirectMap::new);
     }
 
@@ -92,8 +95,8 @@ record MapOpening<K, V>(MapCodecs<K, V> codecs, MapOptions options, AccessPath p
         MapTraits found = image.model().traits();
         wanted.require(Description.of(found.isCache() ? CacheType.TYPE : MapType.TYPE, wanted.name(),
                 image.codecs().toArray(String[]::new)));
-        traits.accept(wanted.name(), found);
-        return partitioned(heaps.opener(), heap, new Table(heaps.opener().session(), wanted.name(), heap, image), settings);
+        return partitioned(heaps.opener(), heap, new Table(heaps.opener().session(), wanted.name(), heap, image), settings,
+                traits.accept(wanted.name(), found));
     }
 
     /// Returns nothing if the map is to have no partitions. By default they would keep it from filling a very large cluster.
@@ -112,7 +115,7 @@ record MapOpening<K, V>(MapCodecs<K, V> codecs, MapOptions options, AccessPath p
     }
 
     /// Each opener takes the steps that the creator has not been seen to finish.
-    private UnreplicatedMap<K, V> partitioned(Opener opener, RemoteHeap heap, Table table, HandleSettings settings) {
+    private UnreplicatedMap<K, V> partitioned(Opener opener, RemoteHeap heap, Table table, HandleSettings settings, CacheSettings stated) {
         PartitionedMap<K, V> map = new PartitionedMap<>(new PartitionMover(table, opener.pacing()), codecs, options, path, expectedSize,
                 settings.recreates());
         try {
@@ -125,6 +128,7 @@ record MapOpening<K, V>(MapCodecs<K, V> codecs, MapOptions options, AccessPath p
                 // Options that rule calls out have to fail now.
                 boolean _ = map.tryOpenAll();
             }
+            map.configure(stated);
             return map;
         } catch (RuntimeException e) {
             map.close();

@@ -1,6 +1,7 @@
 package io.leasehold.structures.internal.map;
 
 import io.leasehold.lease.HeapKind;
+import io.leasehold.structures.Codec;
 import io.leasehold.structures.Protection;
 import io.leasehold.structures.internal.map.layout.HashBits;
 import io.leasehold.structures.internal.map.layout.KeyValueBlock;
@@ -14,6 +15,7 @@ import io.leasehold.structures.internal.memory.StaleAccess;
 import io.leasehold.structures.internal.retry.RetryBudget;
 import io.leasehold.structures.internal.value.Stored;
 import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -40,8 +42,16 @@ public final class MapScan<K, V> {
 
     /// An entry as it was met.
     ///
+    /// @param valueBytes a copy on the heap. It is decoded on demand, so that an entry which the codec refuses can be removed.
     /// @param lifeNanos how much longer it lives; 0 if it does not expire
-    public record Found<K, V>(Stored<K> key, Stored<V> value, long lifeNanos) {
+    public record Found<K, V>(Stored<K> key, Codec<V> codec, MemorySegment valueBytes, long lifeNanos) {
+        public Stored<V> value() {
+            return new Stored<>(codec.decode(valueBytes), valueBytes);
+        }
+
+        Found<K, V> living(long nanos) {
+            return new Found<>(key, codec, valueBytes, nanos);
+        }
     }
 
     /// Keys that are still to be met: those whose hashes end in the `depth` bits `suffix`, from fingerprint `from` on.
@@ -244,7 +254,8 @@ public final class MapScan<K, V> {
         }
         Stored<K> stored = Stored.read(context.codecs().keys(), key);
         if (met.add(stored.content())) {
-            group.add(new Found<>(stored, Stored.read(context.codecs().values(), KeyValueBlock.value(block)),
+            group.add(new Found<>(stored, context.codecs().values(),
+                    MemorySegment.ofArray(KeyValueBlock.value(block).toArray(ValueLayout.JAVA_BYTE)),
                     context.expiry().lifeNanos(KeyValueBlock.expiry(block))));
         }
     }

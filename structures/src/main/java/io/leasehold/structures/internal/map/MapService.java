@@ -233,7 +233,11 @@ public final class MapService implements Service {
             if (action == Intent.Action.KEEP || (action == Intent.Action.WRITE ? owner.tryStore(stored, entry != null, lifeNanos)
                     : owner.tryRemove(Objects.requireNonNull(entry)))) {
                 report(entry, differs, 0);
+                long hash = map.hash();
                 owner.finishWrite();
+                if (action == Intent.Action.KEEP && entry != null) {
+                    owner.use(hash);
+                }
                 map.mergeNowAndThen();
                 return true;
             }

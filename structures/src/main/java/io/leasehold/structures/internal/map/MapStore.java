@@ -38,6 +38,13 @@ public interface MapStore<K, V> extends Share.Store, EventSource {
 
     long count();
 
+    /// Keeps the loads of a cache that are under way from being stored.
+    default void endLoads() {
+    }
+
+    /// Forgets all that the near cache has, and what the reads that are under way would add.
+    void clearNearCache();
+
     /// Starts a scan, and returns the source of its groups; an empty one is the last.
     Supplier<List<MapScan.Found<K, V>>> scan();
 

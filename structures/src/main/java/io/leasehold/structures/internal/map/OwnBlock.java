@@ -41,7 +41,7 @@ final class OwnBlock<K, V> {
         position = NONE;
         image.key(key, intent.storedKey());
         if (intent.isEager()) {
-            image.value(intent.value(), expiry.instant(intent.lifeNanos()));
+            image.value(intent.value(), intent.storedValue(), expiry.instant(intent.lifeNanos()));
         }
     }
 
@@ -57,7 +57,7 @@ final class OwnBlock<K, V> {
     /// Has the block hold the value that `intent` has come to.
     void prepare(Intent<V> intent) {
         if (!intent.hasFixedValue() || !image.hasValue()) {
-            image.value(intent.value(), expiry.instant(intent.lifeNanos()));
+            image.value(intent.value(), intent.storedValue(), expiry.instant(intent.lifeNanos()));
             giveBack();
         }
         reserve();

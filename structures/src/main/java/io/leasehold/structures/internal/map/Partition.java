@@ -122,7 +122,8 @@ final class Partition<K, V> implements Calls<MapEngine<K, V>> {
                 return true;
             }
             if (used == null) {
-                return Retry.isOutage(failure) && waitsOut(failure, shared.outages.computeIfAbsent(cell().node(), _ -> deadline));
+                return Retry.isOutage(failure) && waitsOut(failure, shared.outages.computeIfAbsent(cell().node(),
+                        _ -> shared.retry.limit().startWhole(deadline.pacing(), deadline.what())));
             }
             if (failure instanceof CapacityException) {
                 return !deadline.isOver() && relieve(used);
@@ -178,7 +179,7 @@ final class Partition<K, V> implements Calls<MapEngine<K, V>> {
     }
 
     private Handle<MapEngine<K, V>> find(boolean recreates) {
-        if (!Uninterruptibles.tryLockUninterruptibly(lock, shared.retry.limit().length())) {
+        if (!Uninterruptibles.tryLockUninterruptibly(lock, shared.retry.limit().allowed())) {
             throw NodeUnavailableException.of("another thread is still waiting for node " + cell().node(), null);
         }
         try {
@@ -248,6 +249,10 @@ final class Partition<K, V> implements Calls<MapEngine<K, V>> {
     @Override
     public Handle<MapEngine<K, V>> handle() {
         return Objects.requireNonNull(last);
+    }
+
+    void clearNearCache() {
+        Optional.ofNullable(map).ifPresent(DirectMap::clearNearCache);
     }
 
     void stopJanitor() {

@@ -14,6 +14,7 @@ import io.leasehold.structures.MapOptions;
 import io.leasehold.structures.internal.handle.Handle;
 import io.leasehold.structures.internal.handle.Origin;
 import io.leasehold.structures.internal.map.layout.MapRoot;
+import io.leasehold.structures.internal.map.layout.MapTraits;
 import io.leasehold.structures.internal.map.layout.NewMap;
 import io.leasehold.structures.internal.map.partition.Cell;
 import io.leasehold.structures.internal.map.partition.Table;
@@ -35,19 +36,24 @@ public record PartitionMover(Table table, Pacing pacing) {
     private static final long LOAD_BYTES = 4 << 20;
 
     /// Opens the map in a partition's heap, and gives a new one the seed and shape that all have, so that a scan can follow a move.
-    <K, V> Handle<MapEngine<K, V>> attach(RemoteHeap heap, MapCodecs<K, V> codecs, MapOptions options, AccessPath path, long expected) {
+    <K, V> Handle<MapEngine<K, V>> attach(RemoteHeap heap, MapCodecs<K, V> codecs, MapOptions options, AccessPath path, long expected,
+            MapTraits traits) {
         MapRoot model = table.image().model();
         MapOptions shaped = options.withGroupsPerSubtable(model.shape().groups()).withMaxDepth(model.maxDepth());
-        NewMap fresh = new NewMap(expected, OptionalInt.of(model.seed()), model.traits().dividedBy(table.image().count()));
+        NewMap fresh = new NewMap(expected, OptionalInt.of(model.seed()), traits);
         Origin origin = new Origin(table.at(heap.root().node()), heap, options.protection(), LeaseTerms.DEFAULT, pacing);
         return Handle.open(table.name(), origin, MapRoot.limitOf(options), memory -> MapEngine.of(
                 MapContext.open(table.name(), memory, shaped, codecs.keys(), codecs.values(), fresh), path));
     }
 
-    private DirectMap<byte[], byte[]> open(RemoteHeap heap, long expected) {
+    private DirectMap<byte[], byte[]> open(RemoteHeap heap) {
+        return open(heap, 0, table.partitionTraits());
+    }
+
+    private DirectMap<byte[], byte[]> open(RemoteHeap heap, long expected, MapTraits traits) {
         List<String> codecs = table.image().codecs();
         return new DirectMap<>(attach(heap, MapCodecs.of(Codec.raw(codecs.getFirst()), Codec.raw(codecs.getLast())),
-                MapOptions.defaults().withLocationCacheEntries(0), AccessPath.AUTOMATIC, expected));
+                MapOptions.defaults().withLocationCacheEntries(0), AccessPath.AUTOMATIC, expected, traits));
     }
 
     /// Finds the heap that has a partition now.
@@ -102,7 +108,7 @@ public record PartitionMover(Table table, Pacing pacing) {
         Roster roster = table.session().roster();
         Cell empty = lost.next(roster.isActive(lost.node()) ? lost.node() : roster.registrars().getFirst(), pacing.random());
         RemoteHeap heap = table.create(empty);
-        prepare(heap, () -> open(heap, 0).close());
+        prepare(heap, () -> open(heap).close());
         if (table.replace(lost, empty)) {
             System.getLogger(PartitionMover.class.getName()).log(System.Logger.Level.WARNING,
                     "partition {0} of map ''{1}'' was lost with node {2}, and starts empty", lost.index(), table.name(), lost.node());
@@ -129,7 +135,7 @@ public record PartitionMover(Table table, Pacing pacing) {
         table.writeTo(from.node());
         Cell to = from.next(node, pacing.random());
         // Its root may still have to be written, which a seal would prevent.
-        open(old, 0).close();
+        open(old).close();
         try (HeapSeal seal = old.seal(pacing.random().nextLong())) {
             RemoteHeap fresh = table.create(to);
             prepare(fresh, () -> copy(old, fresh));
@@ -140,11 +146,13 @@ public record PartitionMover(Table table, Pacing pacing) {
     }
 
     private void copy(RemoteHeap old, RemoteHeap fresh) {
-        DirectMap<byte[], byte[]> source = open(old, 0);
+        DirectMap<byte[], byte[]> source = open(old);
         try {
-            DirectMap<byte[], byte[]> target = open(fresh, source.count());
+            DirectMap<byte[], byte[]> target = open(fresh, source.count(),
+                    table.partitionTraits().orLater(source.handle().engine().context().root().traits()));
             try {
-                copy(source.scan(), target);
+                Supplier<List<MapScan.Found<byte[], byte[]>>> groups = source.scan();
+                copy(() -> source.withDeadlines(groups.get()), target);
             } finally {
                 target.close();
             }
@@ -161,7 +169,7 @@ public record PartitionMover(Table table, Pacing pacing) {
                 hasMore = !group.isEmpty();
                 for (MapScan.Found<byte[], byte[]> entry : group) {
                     load.add(entry.key().value(), Change.set(target.codecs().values(), entry.value().value(), entry.lifeNanos()));
-                    bytes += entry.value().value().length;
+                    bytes += entry.valueBytes().byteSize();
                 }
             }
             target.run(load);

@@ -14,11 +14,16 @@ import io.leasehold.structures.MapOptions;
 import io.leasehold.structures.NearCache;
 import io.leasehold.structures.Protection;
 import io.leasehold.structures.internal.async.HandleTimer;
+import io.leasehold.structures.internal.handle.Handle;
+import io.leasehold.structures.internal.map.layout.CacheSettings;
 import io.leasehold.structures.internal.map.layout.MapRoot;
+import io.leasehold.structures.internal.map.layout.MapTraits;
+import io.leasehold.structures.internal.map.partition.Table;
 import io.leasehold.structures.internal.map.state.Directory;
 import io.leasehold.structures.internal.map.state.MapCodecs;
 import io.leasehold.structures.internal.retry.Pacing;
 import io.leasehold.structures.internal.retry.Retry;
+import io.leasehold.structures.internal.retry.TimeLimit;
 import io.leasehold.structures.internal.value.ArrayCodec;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -28,8 +33,10 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.LongAdder;
@@ -45,6 +52,7 @@ final class PartitionedMap<K, V> implements UnreplicatedMap<K, V> {
     private static final System.Logger LOG = System.getLogger(PartitionedMap.class.getName());
     private static final Executor THREADS = task -> Threads.virtual("leasehold-batch").start(task);
 
+    private final Table table;
     private final MapCodecs<K, V> codecs;
     private final MapOptions options;
     private final Pacing pacing;
@@ -55,6 +63,7 @@ final class PartitionedMap<K, V> implements UnreplicatedMap<K, V> {
 
     PartitionedMap(PartitionMover mover, MapCodecs<K, V> codecs, MapOptions options, AccessPath path, long expectedSize,
             boolean recreates) {
+        table = mover.table();
         this.codecs = codecs;
         this.options = options;
         pacing = mover.pacing();
@@ -65,10 +74,72 @@ final class PartitionedMap<K, V> implements UnreplicatedMap<K, V> {
         MapOptions each = shareOf(options, count);
         Partition.Shared shared = new Partition.Shared(mover, new Retry("an operation on '" + mover.table().name() + "'",
                 MapRoot.limitOf(options), pacing), recreates, new ConcurrentHashMap<>(), this::forgetAll);
-        partitions = IntStream.range(0, count)
-                .mapToObj(i -> new Partition<K, V>(shared, i, heap -> mover.attach(heap, codecs, each, path, expectedSize / count)))
-                .toList();
+        partitions = IntStream.range(0, count).mapToObj(i -> new Partition<K, V>(shared, i,
+                heap -> caughtUp(mover.attach(heap, codecs, each, path, expectedSize / count, table.partitionTraits())))).toList();
         visitLater(0);
+    }
+
+    /// A partition misses a change of the settings if its node is unreachable then, or the client that makes it dies.
+    private Handle<MapEngine<K, V>> caughtUp(Handle<MapEngine<K, V>> handle) {
+        MapTraits traits = table.partitionTraits();
+        try {
+            if (traits.revision() > handle.engine().context().root().traits().revision() && handle.engine().link().isCurrent()) {
+                MapTraits _ = handle.call(false, map -> map.adopt(traits));
+            }
+        } catch (AccessDeniedException _) {
+            // That is left to a writer, or to the next heap of a partition that is moving.
+        } catch (RuntimeException e) {
+            handle.close();
+            throw e;
+        }
+        return handle;
+    }
+
+    @Override
+    public void configure(CacheSettings stated) {
+        if (stated.equals(CacheSettings.NONE)) {
+            return;
+        }
+        table.refresh();
+        List<Partition<K, V>> reached = stated.applyTo(table.traits()).equals(table.traits()) ? List.of() : reachable();
+        try {
+            reached.forEach(partition -> partition.map().requireCurrentNodes("has " + table.traits() + ", which cannot change"));
+            table.revise(stated, MapRoot.limitOf(options).budget(pacing, "changing the settings of '" + table.name() + "'"));
+            onEach(reached, partition -> partition.map().adopt(table.partitionTraits()));
+        } catch (AccessDeniedException _) {
+            // A reader takes the cache as it is.
+        }
+    }
+
+    @Override
+    public void requireCurrentNodes(String obstacle) {
+        reachable().forEach(partition -> partition.map().requireCurrentNodes(obstacle));
+    }
+
+    /// Opens the partitions whose nodes respond.
+    private List<Partition<K, V>> reachable() {
+        Queue<Partition<K, V>> reached = new ConcurrentLinkedQueue<>();
+        onEach(partitions, partition -> {
+            try {
+                partition.visit();
+                reached.add(partition);
+            } catch (NodeUnavailableException | AccessDeniedException e) {
+                LOG.log(System.Logger.Level.DEBUG, "the next writer to reach a partition brings it up to date", e);
+            }
+        });
+        return List.copyOf(reached);
+    }
+
+    @Override
+    public void endLoads() {
+        if (table.traits().isCache()) {
+            onEach(partitions, partition -> partition.map().endLoads());
+        }
+    }
+
+    @Override
+    public void clearNearCache() {
+        partitions.forEach(Partition::clearNearCache);
     }
 
     private void forgetAll() {
@@ -121,10 +192,11 @@ final class PartitionedMap<K, V> implements UnreplicatedMap<K, V> {
     }
 
     private int indexOf(K key, @Nullable MemorySegment stored) {
-        return indexOf(stored != null ? stored.toArray(ValueLayout.JAVA_BYTE) : ArrayCodec.encode(codecs.keys(), key));
+        return partitionOf(stored != null ? stored.toArray(ValueLayout.JAVA_BYTE) : ArrayCodec.encode(codecs.keys(), key));
     }
 
-    private int indexOf(byte[] bytes) {
+    @Override
+    public int partitionOf(byte[] bytes) {
         return (int) Math.unsignedMultiplyHigh(hasher.hashBytesToLong(bytes), partitions.size());
     }
 
@@ -160,7 +232,7 @@ final class PartitionedMap<K, V> implements UnreplicatedMap<K, V> {
 
     @Override
     public <T extends @Nullable Object> T onKey(byte[] key, Function<DirectMap<K, V>, T> use) {
-        return onPartition(indexOf(key), use);
+        return onPartition(partitionOf(key), use);
     }
 
     @Override
@@ -205,9 +277,8 @@ final class PartitionedMap<K, V> implements UnreplicatedMap<K, V> {
 
     /// Runs all steps at once and to their ends, and then throws the worst failure.
     private static <T> void onEach(List<T> all, Consumer<T> step) {
-        List<CompletableFuture<Void>> steps = IntStream.range(0, all.size())
-                .mapToObj(i -> CompletableFuture.runAsync(() -> step.accept(all.get(i)), i < all.size() - 1 ? THREADS : Runnable::run))
-                .toList();
+        List<CompletableFuture<Void>> steps = IntStream.range(0, all.size()).mapToObj(i -> CompletableFuture.runAsync(
+                TimeLimit.handOver(() -> step.accept(all.get(i))), i < all.size() - 1 ? THREADS : Runnable::run)).toList();
         CompletableFuture.allOf(steps.toArray(CompletableFuture<?>[]::new)).handle((_, _) -> true).join();
         RuntimeException failure = null;
         for (CompletableFuture<Void> ended : steps) {

@@ -4,84 +4,150 @@ import com.google.common.primitives.Longs;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.structures.internal.async.HandleTimer;
+import io.leasehold.structures.internal.async.HoldTimer;
 import io.leasehold.structures.internal.handle.Calls;
 import io.leasehold.structures.internal.handle.Handle;
 import io.leasehold.structures.internal.map.feed.Invalidator;
+import io.leasehold.structures.internal.map.layout.MapTraits;
 import io.leasehold.structures.internal.map.managed.ManagedCalls;
 import io.leasehold.structures.internal.map.state.MapContext;
 import java.util.Arrays;
+import java.util.OptionalLong;
 import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /// What a handle of a managed map does in the background for the reads that the node does not see. Thread-safe.
 ///
-/// It tells a cache of its hits in batches. No read waits for that: while a batch is full, further hits are only counted.
+/// It tells a cache of its hits in batches. Usually they only guide the eviction, so no read waits for that: while a batch is full, further
+/// hits are only counted. Where entries expire after access, a report keeps them alive. It then neither depends on the application's
+/// scheduler, nor is it dropped: a reader sends a full batch itself, and one that fails is sent again.
 final class ReadReports<K, V> {
     private static final System.Logger LOG = System.getLogger(ReadReports.class.getName());
     private static final int BATCH_HITS = 256;
     private static final long DELAY_NANOS = 20_000_000;
+    /// Half of the slack that the node gives an idle entry.
+    private static final int IDLE_PART = 32;
+    private static final int FAILURES_MAX = 50;
+    private static final long RETRY_NANOS = 200_000_000;
+    private static final Threads.Starter KEEPERS = Threads.upkeep("leasehold-hits");
 
     private final Calls<MapEngine<K, V>> calls;
     private final Invalidator invalidator = new Invalidator();
     /// Held from taking a batch until the node has it.
     private final ReentrantLock sending = new ReentrantLock();
+    private final AtomicBoolean isStarting = new AtomicBoolean();
+    /// After how long the cache's entries expire without access, as the node has last told; -1 before the first read.
+    private volatile long idleNanos = -1;
+    /// Reports that have failed in a row. Only the holder of the lock changes it.
+    private volatile int failures;
     // Guarded by this.
     private long[] hashes = {};
     private int hits;
     private int misses;
     private boolean isScheduled;
 
+    @SuppressWarnings("ArrayRecordComponent") // No code compares batches.
+    private record Batch(int hits, int misses, long[] hashes) {
+    }
+
     ReadReports(Calls<MapEngine<K, V>> calls) {
         this.calls = calls;
     }
 
-    synchronized void add(boolean isHit, long hash) {
-        if (isHit && hits < ManagedCalls.HITS_MAX) {
+    void add(boolean isHit, long hash, MapTraits traits) {
+        if (idleNanos < 0) {
+            idleNanos = traits.afterAccessNanos();
+        }
+        while (!tryAdd(isHit, hash)) {
+            flush();
+        }
+    }
+
+    private synchronized boolean tryAdd(boolean isHit, long hash) {
+        if (isHit && hits >= ManagedCalls.HITS_MAX && idleNanos > 0 && failures == 0) {
+            return false;
+        }
+        if (isHit) {
+            addHit(hash);
+        } else {
+            misses++;
+        }
+        if (isHit && hits == BATCH_HITS && failures == 0) {
+            sendSoon();
+        } else {
+            sendAfter(idleNanos > 0 ? Math.min(DELAY_NANOS, idleNanos / IDLE_PART) : DELAY_NANOS);
+        }
+        return true;
+    }
+
+    private void addHit(long hash) {
+        if (hits < ManagedCalls.HITS_MAX) {
             hashes = Longs.ensureCapacity(hashes, hits + 1, hits);
             hashes[hits] = hash;
         }
-        hits += isHit ? 1 : 0;
-        misses += isHit ? 0 : 1;
-        if (isHit && hits == BATCH_HITS) {
-            sendSoon();
-        } else if (!isScheduled) {
+        hits++;
+    }
+
+    private void sendAfter(long nanos) {
+        if (!isScheduled) {
             isScheduled = true;
-            Future<?> _ = HandleTimer.after(DELAY_NANOS, this::sendSoon);
+            Future<?> _ = idleNanos > 0 ? HoldTimer.after(nanos, this::sendSoon) : HandleTimer.after(nanos, this::sendSoon);
         }
     }
 
     private void sendSoon() {
-        Threads.virtual("leasehold-hits").start(this::send);
+        if (idleNanos <= 0) {
+            Threads.virtual("leasehold-hits").start(this::send);
+        } else if (isStarting.compareAndSet(false, true)) {
+            KEEPERS.start(this::send);
+        }
     }
 
     /// Sends what it has, in one attempt.
-    void send() {
+    void flush() {
+        boolean _ = idleNanos > 0 ? Threads.offCarrier(KEEPERS, this::send) : send();
+    }
+
+    private boolean send() {
         sending.lock();
         try {
-            Consumer<ManagedCalls> batch = take();
-            if (batch != null) {
-                calls.handle().call(false, map -> {
-                    batch.accept(map.managedCalls());
-                    return map;
-                });
+            isStarting.set(false);
+            Batch batch = take();
+            boolean isSent = (batch.hits == 0 && batch.misses == 0) || trySend(batch);
+            int failed = isSent ? 0 : Math.min(failures + 1, FAILURES_MAX);
+            failures = failed;
+            if (!isSent && idleNanos > 0 && failed < FAILURES_MAX) {
+                putBack(batch);
             }
-        } catch (LeaseException | IllegalStateException e) {
-            LOG.log(System.Logger.Level.DEBUG, "a cache does not learn of some hits", e);
+            return isSent;
         } finally {
             sending.unlock();
         }
     }
 
-    private synchronized @Nullable Consumer<ManagedCalls> take() {
-        int takenHits = hits;
-        int takenMisses = misses;
-        long[] taken = Arrays.copyOf(hashes, Math.min(hits, ManagedCalls.HITS_MAX));
+    private boolean trySend(Batch batch) {
+        try {
+            OptionalLong told = calls.handle().call(false, map -> map.managedCalls().report(batch.hits, batch.misses, batch.hashes));
+            told.stream().filter(nanos -> nanos >= 0).forEach(nanos -> idleNanos = nanos);
+            return told.isPresent();
+        } catch (LeaseException | IllegalStateException e) {
+            LOG.log(System.Logger.Level.DEBUG, "a cache does not learn of some hits yet", e);
+            return false;
+        }
+    }
+
+    private synchronized Batch take() {
+        Batch batch = new Batch(hits, misses, Arrays.copyOf(hashes, Math.min(hits, ManagedCalls.HITS_MAX)));
         hits = 0;
         misses = 0;
         isScheduled = false;
-        return takenHits == 0 && takenMisses == 0 ? null : node -> node.report(takenHits, takenMisses, taken);
+        return batch;
+    }
+
+    private synchronized void putBack(Batch batch) {
+        Arrays.stream(batch.hashes).forEach(this::addHit);
+        sendAfter(RETRY_NANOS);
     }
 
     void keepNearCache(MapContext<K, V> used) {

@@ -4,6 +4,7 @@ import io.leasehold.structures.Codec;
 import io.leasehold.structures.internal.value.Stored;
 import java.lang.foreign.MemorySegment;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -17,6 +18,8 @@ public final class Remapping<V> implements Intent<V> {
     private final @Nullable Supplier<@Nullable V> whenAbsent;
     private final long lifeNanos;
     private @Nullable MemorySegment storedKey;
+    private @Nullable MemorySegment storedValue;
+    private @Nullable Predicate<MemorySegment> condition;
     private @Nullable V result;
     private boolean keepsFailure;
     private @Nullable RuntimeException failure;
@@ -40,6 +43,12 @@ public final class Remapping<V> implements Intent<V> {
     /// Has a function that throws leave the entry as it is, so that the rest of a batch goes on; see [#failure()].
     public Remapping<V> keepingFailure() {
         keepsFailure = true;
+        return this;
+    }
+
+    /// Has it leave an entry whose bytes fail `test`, with no [#result()].
+    public Remapping<V> onlyIf(Predicate<MemorySegment> test) {
+        condition = test;
         return this;
     }
 
@@ -67,6 +76,11 @@ public final class Remapping<V> implements Intent<V> {
     @Override
     public @Nullable MemorySegment storedKey() {
         return storedKey;
+    }
+
+    @Override
+    public @Nullable MemorySegment storedValue() {
+        return storedValue;
     }
 
     @Override
@@ -112,17 +126,23 @@ public final class Remapping<V> implements Intent<V> {
     }
 
     private Action remap(MemorySegment bytes) {
+        if (condition != null && !condition.test(bytes)) {
+            result = null;
+            return Action.KEEP;
+        }
         V value = codec.decode(bytes);
         if (whenPresent == null) {
             result = value;
             return Action.KEEP;
         }
         result = whenPresent.apply(value);
+        storedValue = result == null ? null : Stored.over(codec, result, bytes);
         return result == null ? Action.REMOVE : Action.WRITE;
     }
 
     @Override
     public Action absent() {
+        storedValue = null;
         try {
             result = whenAbsent == null ? null : whenAbsent.get();
         } catch (RuntimeException e) {

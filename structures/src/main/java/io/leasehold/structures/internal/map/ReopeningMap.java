@@ -2,6 +2,7 @@ package io.leasehold.structures.internal.map;
 
 import io.leasehold.structures.MapOptions;
 import io.leasehold.structures.internal.handle.Replaceable;
+import io.leasehold.structures.internal.map.layout.CacheSettings;
 import io.leasehold.structures.internal.map.state.MapCodecs;
 import io.leasehold.structures.internal.retry.Pacing;
 import java.util.ArrayList;
@@ -52,6 +53,31 @@ final class ReopeningMap<K, V> implements UnreplicatedMap<K, V> {
     @Override
     public <T extends @Nullable Object> T onKey(byte[] key, Function<DirectMap<K, V>, T> use) {
         return store.<T>apply(map -> map.onKey(key, use));
+    }
+
+    @Override
+    public int partitionOf(byte[] key) {
+        return store.current().partitionOf(key);
+    }
+
+    @Override
+    public void configure(CacheSettings stated) {
+        store.run(map -> map.configure(stated));
+    }
+
+    @Override
+    public void requireCurrentNodes(String obstacle) {
+        store.run(map -> map.requireCurrentNodes(obstacle));
+    }
+
+    @Override
+    public void endLoads() {
+        store.run(MapStore::endLoads);
+    }
+
+    @Override
+    public void clearNearCache() {
+        store.current().clearNearCache();
     }
 
     @Override

@@ -87,6 +87,10 @@ final class ReplicaEvents {
         return reader.valueOf(key, row);
     }
 
+    void clearNearCache() {
+        near.clear();
+    }
+
     /// A handle sees its own writes at once.
     void noteWrite(byte[] key) {
         if (near.isOn()) {

@@ -6,6 +6,7 @@ import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.Session;
 import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.structures.AccessPath;
+import io.leasehold.structures.Codec;
 import io.leasehold.structures.MapOptions;
 import io.leasehold.structures.internal.replicated.ClusterClient;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
@@ -157,8 +158,8 @@ public final class ReplicaReader {
         return read(ReplicaTable::count, deadline -> client.run(place, new Operation.Count(), Answer.Value.class, deadline).value());
     }
 
-    /// Starts a scan, and returns the source of its groups, which leaves out what is due. The scan begins in a copy that has all completed
-    /// writes. Since it is weakly consistent, it needs no authority after that.
+    /// Starts a scan, and returns the source of its groups, with the values of the rows that are not due. It begins in a copy that has all
+    /// completed writes. Since it is weakly consistent, it needs no authority after that.
     Supplier<List<MapScan.Found<byte[], byte[]>>> scan() {
         ReplicaTable.Scan scan = new ReplicaTable.Scan();
         AtomicReference<@Nullable View> source = new AtomicReference<>();
@@ -170,10 +171,12 @@ public final class ReplicaReader {
                     try {
                         List<MapScan.Found<byte[], byte[]>> group = scan.next(from.table);
                         long timeMicros = from.originMicros + clock.getAsLong() / 1000;
-                        List<MapScan.Found<byte[], byte[]>> live = group.stream()
-                                .filter(found -> !Row.isDue(found.value().value(), timeMicros))
-                                .map(found -> new MapScan.Found<>(found.key(), found.value(),
-                                        Row.lifeNanos(found.value().value(), timeMicros))).toList();
+                        List<MapScan.Found<byte[], byte[]>> live = group.stream().<MapScan.Found<byte[], byte[]>>mapMulti((found, out) -> {
+                            byte[] row = found.value().value();
+                            if (!Row.isDue(row, timeMicros)) {
+                                out.accept(new MapScan.Found<>(found.key(), Codec.BYTES, Row.value(row), Row.lifeNanos(row, timeMicros)));
+                            }
+                        }).toList();
                         if (group.isEmpty() || !live.isEmpty()) {
                             return live;
                         }

@@ -13,7 +13,6 @@ import io.leasehold.structures.internal.replicated.protocol.Answer;
 import io.leasehold.structures.internal.replicated.protocol.Edit;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.replicated.protocol.Place;
-import io.leasehold.structures.internal.replicated.protocol.Row;
 import io.leasehold.structures.internal.replicated.protocol.Structure;
 import io.leasehold.structures.internal.retry.Deadline;
 import io.leasehold.structures.internal.retry.Pacing;
@@ -76,9 +75,14 @@ public final class ReplicatedMap<K, V> implements MapStore<K, V> {
         }
 
         private Edit edit(Edit.Condition condition, byte[] digest, boolean writes, boolean wantsValue) {
-            return new Edit(key, condition, digest, writes ? Edit.Action.WRITE : Edit.Action.REMOVE,
-                    writes ? encode("value", codecs.values(), intent.value(), Edit.VALUE_BYTES_MAX) : Edit.NOTHING,
+            return new Edit(key, condition, digest, writes ? Edit.Action.WRITE : Edit.Action.REMOVE, writes ? value() : Edit.NOTHING,
                     Math.ceilDiv(intent.lifeNanos(), 1000), wantsValue);
+        }
+
+        private byte[] value() {
+            MemorySegment stored = intent.storedValue();
+            return stored != null ? stored.toArray(ValueLayout.JAVA_BYTE)
+                    : encode("value", codecs.values(), intent.value(), Edit.VALUE_BYTES_MAX);
         }
 
         void decide(@Nullable MemorySegment value) {
@@ -286,6 +290,11 @@ public final class ReplicatedMap<K, V> implements MapStore<K, V> {
     }
 
     @Override
+    public void clearNearCache() {
+        partitions.forEach(partition -> partition.events.clearNearCache());
+    }
+
+    @Override
     public long count() {
         return partitions.stream().mapToLong(partition -> partition.reader.count()).sum();
     }
@@ -299,7 +308,7 @@ public final class ReplicatedMap<K, V> implements MapStore<K, V> {
                 List<MapScan.Found<byte[], byte[]>> group = scans.getFirst().get();
                 if (!group.isEmpty()) {
                     return group.stream().map(found -> new MapScan.Found<>(Stored.read(codecs.keys(), found.key().bytes()),
-                            Stored.read(codecs.values(), Row.value(found.value().value())), found.lifeNanos())).toList();
+                            codecs.values(), found.valueBytes(), found.lifeNanos())).toList();
                 }
                 scans.removeFirst();
             }

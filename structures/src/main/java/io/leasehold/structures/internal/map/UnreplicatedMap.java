@@ -2,6 +2,7 @@ package io.leasehold.structures.internal.map;
 
 import io.leasehold.structures.internal.map.feed.EventPage;
 import io.leasehold.structures.internal.map.feed.Position;
+import io.leasehold.structures.internal.map.layout.CacheSettings;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -11,6 +12,16 @@ public interface UnreplicatedMap<K, V> extends MapStore<K, V> {
 
     /// As [#onPartition], for that of an encoded key.
     <T extends @Nullable Object> T onKey(byte[] key, Function<DirectMap<K, V>, T> use);
+
+    int partitionOf(byte[] key);
+
+    /// Sets what is stated of a cache, unless the principal may only read it.
+    void configure(CacheSettings stated);
+
+    /// Throws [IllegalArgumentException] if a node that responds is of 0.3.0.
+    ///
+    /// @param obstacle follows the name in the message
+    void requireCurrentNodes(String obstacle);
 
     @Override
     default EventPage events(int partition, Position after) {

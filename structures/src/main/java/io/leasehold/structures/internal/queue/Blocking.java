@@ -41,8 +41,8 @@ public record Blocking(LongSupplier clock, @Nullable Supplier<Backoff> backoffs,
         return new Blocking(clock, null, new Waiters(watches), outageNanosMax);
     }
 
-    private static <E> Blocking polling(Calls<QueueEngine<E>> calls, Function<QueueEngine<E>, Map<Long, Long>> words, Duration watchMax,
-            long outageNanosMax) {
+    private static <E> Blocking polling(Calls<QueueEngine<E>> calls, Function<QueueEngine<E>, Map<Long, Long>> words,
+            Function<QueueEngine<E>, Duration> watchMax, long outageNanosMax) {
         Waiters waiters = calls.handle().hasSession() ? new Waiters(() -> watch(calls.handle().engine(), words, watchMax)) : null;
         return new Blocking(calls.handle().engine().memory().clock(), () -> new Backoff(calls.handle().engine().memory()), waiters,
                 outageNanosMax);
@@ -50,25 +50,28 @@ public record Blocking(LongSupplier clock, @Nullable Supplier<Backoff> backoffs,
 
     /// For consumers, who wait out any outage.
     static <E> Blocking forElements(Calls<QueueEngine<E>> calls) {
-        QueueEngine<E> queue = calls.handle().engine();
+        return polling(calls, QueueEngine::vacancy, Blocking::watchMaxOfConsumers, Long.MAX_VALUE);
+    }
+
+    private static Duration watchMaxOfConsumers(QueueEngine<?> queue) {
         Duration watchMax = queue.shape().isAcknowledged() && queue.memory().isSpread() ? SPREAD_CLAIMS_WATCH_MAX : WATCH_MAX;
         if (queue.shape().isAcknowledged()) {
             // Only a consumer that polls notices that a claim has lapsed.
             watchMax = Comparators.min(watchMax, Duration.ofNanos(queue.shape().visibilityNanos() / 4));
         }
-        return polling(calls, QueueEngine::vacancy, watchMax, Long.MAX_VALUE);
+        return watchMax;
     }
 
     /// For producers, who fail when an outage has lasted for `timeout`.
     static <E> Blocking forRoom(Calls<QueueEngine<E>> calls, Duration timeout) {
-        return polling(calls, QueueEngine::front, ROOM_WATCH_MAX, Durations.nanos(timeout));
+        return polling(calls, QueueEngine::front, _ -> ROOM_WATCH_MAX, Durations.nanos(timeout));
     }
 
     private static <E> CompletableFuture<?> watch(QueueEngine<E> queue, Function<QueueEngine<E>, Map<Long, Long>> words,
-            Duration watchMax) {
+            Function<QueueEngine<E>, Duration> watchMax) {
         Map<Long, Long> watched = words.apply(queue);
         CompletableFuture<Boolean> change = !watched.isEmpty() && queue.memory() instanceof HeapMemory memory
-                ? memory.awaitChange(watched, watchMax) : null;
+                ? memory.awaitChange(watched, watchMax.apply(queue)) : null;
         return change != null ? change : Waiters.pause(queue.memory().isConnected() ? POLL_NANOS : Waiters.RETRY_NANOS);
     }
 

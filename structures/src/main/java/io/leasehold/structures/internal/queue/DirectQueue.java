@@ -20,6 +20,16 @@ public record DirectQueue<E>(Calls<QueueEngine<E>> calls, Duration timeout) impl
     }
 
     @Override
+    public int capacity() {
+        return calls.call(QueueEngine::capacity);
+    }
+
+    @Override
+    public void configure(String name, QueueShape.Wanted wanted) {
+        calls.run(queue -> queue.configure(name, wanted));
+    }
+
+    @Override
     public Pacing pacing() {
         return calls.handle().engine().memory();
     }
@@ -107,7 +117,11 @@ public record DirectQueue<E>(Calls<QueueEngine<E>> calls, Duration timeout) impl
 
     @Override
     public long count() {
-        return calls.call(queue -> queue.scan().count());
+        return calls.call(queue -> {
+            long count = queue.scan().count();
+            // Either the capacity was lowered, or elements have come and gone during the count.
+            return count <= queue.shape().capacity() ? count : Math.min(count, queue.scan().count());
+        });
     }
 
     @Override

@@ -24,7 +24,6 @@ import org.jspecify.annotations.Nullable;
 /// consumer that lost its slot finds that out by its own CAS, which fails.
 final class Leftovers {
     private final Segments segments;
-    private final long visibilityNanos;
     private final ReentrantLock lock = new ReentrantLock();
     /// Claims, and when this observer saw them first.
     private volatile Map<ElementPlace, Long> seen = new HashMap<>();
@@ -40,7 +39,6 @@ final class Leftovers {
 
     Leftovers(Segments segments) {
         this.segments = segments;
-        visibilityNanos = segments.shape.visibilityNanos();
         searchedNanos = segments.memory.clock().getAsLong();
     }
 
@@ -48,7 +46,7 @@ final class Leftovers {
     void continueFrom(Leftovers previous) {
         seen = previous.seen;
         windows = previous.windows;
-        searchedNanos -= visibilityNanos;
+        searchedNanos -= segments.shape.visibilityNanos();
     }
 
     /// Elements that may be handed out again, oldest first.
@@ -63,7 +61,7 @@ final class Leftovers {
         }
         try {
             long now = segments.memory.clock().getAsLong();
-            if (due.isEmpty() && (released != releasedThen || now - searchedNanos >= visibilityNanos / 4)) {
+            if (due.isEmpty() && (released != releasedThen || now - searchedNanos >= segments.shape.visibilityNanos() / 4)) {
                 search(timeout);
                 releasedThen = released;
                 searchedNanos = now;
@@ -145,6 +143,6 @@ final class Leftovers {
     private boolean isSilent(ElementPlace place, long lookedNanos, Map<ElementPlace, Long> noted) {
         Long before = seen.get(place);
         noted.put(place, before != null ? before : segments.memory.clock().getAsLong());
-        return before != null && lookedNanos - before >= visibilityNanos;
+        return before != null && lookedNanos - before >= segments.shape.visibilityNanos();
     }
 }

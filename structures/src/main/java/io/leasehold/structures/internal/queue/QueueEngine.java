@@ -1,5 +1,7 @@
 package io.leasehold.structures.internal.queue;
 
+import com.google.common.base.Preconditions;
+import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.internal.resident.ResidentCaller;
 import io.leasehold.structures.AccessPath;
@@ -11,16 +13,17 @@ import io.leasehold.structures.internal.handle.StructureCalls;
 import io.leasehold.structures.internal.memory.FormatUpgrade;
 import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.memory.Sweeper;
+import io.leasehold.structures.internal.memory.leased.LeasedMemory;
 import io.leasehold.structures.internal.memory.leased.SpreadMemory;
 import io.leasehold.structures.internal.queue.layout.ElementPlace;
 import io.leasehold.structures.internal.queue.layout.QueueRoot;
 import io.leasehold.structures.internal.queue.layout.QueueShape;
 import io.leasehold.structures.internal.queue.layout.RunBlocks;
 import io.leasehold.structures.internal.retry.TimeLimit;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.jspecify.annotations.Nullable;
 
 /// The operations of a queue on one memory. Thread-safe.
 public final class QueueEngine<E> implements Engine<QueueEngine<E>> {
@@ -28,7 +31,7 @@ public final class QueueEngine<E> implements Engine<QueueEngine<E>> {
     private final RunBlocks<E> blocks;
     private final FormatUpgrade upgrade;
     private final TimeLimit timeout;
-    private final @Nullable Room room;
+    private final Room room;
     private final QueueTail tail;
     private final QueueHead<E> head;
     private final QueueScan<E> scan;
@@ -41,7 +44,7 @@ public final class QueueEngine<E> implements Engine<QueueEngine<E>> {
         this.blocks = blocks;
         this.upgrade = upgrade;
         this.timeout = timeout;
-        room = segments.shape.isBounded() ? new Room(segments) : null;
+        room = new Room(segments);
         tail = new QueueTail(segments, room, timeout);
         head = new QueueHead<>(segments, blocks, timeout);
         scan = new QueueScan<>(segments, blocks, timeout);
@@ -50,20 +53,46 @@ public final class QueueEngine<E> implements Engine<QueueEngine<E>> {
 
     /// Opens the queue in `memory`, and creates it if there is none.
     ///
-    /// @param isStrict whether a queue that exists must have been created with `options`
+    /// @param wanted what a queue that exists must have, or gets
     public static <E> QueueEngine<E> open(Memory memory, String name, Codec<E> codec, QueueOptions options, AccessPath path,
-            boolean isStrict) {
+            QueueShape.Wanted wanted) {
         TimeLimit timeout = QueueRoot.limitOf(options);
         QueueShape asked = QueueShape.of(options, codec);
         QueueShape shape = QueueRoot.open(memory, name, asked, timeout);
-        if (isStrict) {
-            shape.requireSame(name, asked);
-        } else {
-            shape.requireCodec(name, codec.name());
-        }
+        shape.requireCodec(name, codec.name());
+        shape = configured(memory, name, shape, wanted, timeout);
         CallLink link = new CallLink(called(memory), path, StructureCalls.describe(StructureCalls.QUEUE, codec), timeout);
         return new QueueEngine<>(new Segments(memory, shape), new RunBlocks<>(codec, shape.codecId()),
                 new FormatUpgrade(QueueShape.FORMAT, QueueShape.UPGRADED_FORMAT, timeout), link, timeout);
+    }
+
+    private static QueueShape configured(Memory memory, String name, QueueShape found, QueueShape.Wanted wanted, TimeLimit timeout) {
+        if (wanted.applyTo(name, found).equals(found)) {
+            return found;
+        }
+        try {
+            memory.requireWritable();
+            // The engine of an earlier release would go on with the capacity that it has read.
+            ResidentCaller caller = called(memory) instanceof LeasedMemory home ? home.caller() : null;
+            Preconditions.checkArgument(caller == null || caller.isCurrent(), "queue '%s' was created with capacity %s and visibility %s,"
+                    + " which cannot change while its node is of 0.3.0 or earlier", name, found.capacity(),
+                    Duration.ofNanos(found.visibilityNanos()));
+            return QueueRoot.change(memory, name, wanted, timeout);
+        } catch (AccessDeniedException _) {
+            // A reader takes the queue as it is.
+            return found;
+        }
+    }
+
+    /// Sets what is stated, unless the principal may only read the queue.
+    void configure(String name, QueueShape.Wanted wanted) {
+        segments.shape = configured(segments.memory, name, QueueRoot.open(segments.memory, name, segments.shape, timeout), wanted, timeout);
+    }
+
+    /// The capacity, as of a second ago at most.
+    int capacity() {
+        segments.followSettings(timeout);
+        return segments.shape.capacity();
     }
 
     /// In a cluster the root's node is called. Its engine declines whatever leads to another node, which a 0.2.0 node would not do.
@@ -119,6 +148,7 @@ public final class QueueEngine<E> implements Engine<QueueEngine<E>> {
         if (calls.put(elements, published)) {
             return true;
         }
+        segments.followSettings(timeout);
         Outgoing<E> outgoing = new Outgoing<>(segments.memory, blocks, upgrade, elements.subList(published.get(), elements.size()));
         boolean mayBePut = true;
         try {
@@ -138,6 +168,9 @@ public final class QueueEngine<E> implements Engine<QueueEngine<E>> {
 
     /// See [QueueHead#take].
     public boolean take(int most, List<Taken<E>> harvest) {
+        if (segments.shape.isAcknowledged()) {
+            segments.followSettings(timeout);
+        }
         return calls.take(most, harvest);
     }
 
@@ -154,6 +187,6 @@ public final class QueueEngine<E> implements Engine<QueueEngine<E>> {
 
     /// See [Room#front()].
     Map<Long, Long> front() {
-        return room == null ? Map.of() : room.front();
+        return room.front();
     }
 }

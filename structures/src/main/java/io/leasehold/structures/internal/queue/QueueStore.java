@@ -13,7 +13,14 @@ import org.jspecify.annotations.Nullable;
 ///
 /// A method with `waits` fails soon at an unreachable node unless that is true, because its caller waits itself.
 public interface QueueStore<E> extends Share.Store {
+    /// As it was last seen.
     QueueShape shape();
+
+    /// The capacity, which another client may have changed.
+    int capacity();
+
+    /// Sets what is stated, unless the principal may only read the queue.
+    void configure(String name, QueueShape.Wanted wanted);
 
     Pacing pacing();
 

@@ -15,7 +15,6 @@ import io.leasehold.structures.internal.retry.RetryBudget;
 import io.leasehold.structures.internal.retry.TimeLimit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
-import org.jspecify.annotations.Nullable;
 
 /// The end of a queue where elements are put: fills slots, appends segments. Thread-safe.
 ///
@@ -36,7 +35,7 @@ public final class QueueTail {
     private final Segments segments;
     private final SegmentLayout layout;
     private final Memory memory;
-    private final @Nullable Room room;
+    private final Room room;
     private final Turns turns;
     private final TimeLimit timeout;
     private final ReentrantLock lock = new ReentrantLock();
@@ -51,8 +50,7 @@ public final class QueueTail {
         }
     }
 
-    /// @param room what a bounded queue has left; `null` for an unbounded one
-    public QueueTail(Segments segments, @Nullable Room room, TimeLimit timeout) {
+    public QueueTail(Segments segments, Room room, TimeLimit timeout) {
         this.segments = segments;
         this.room = room;
         this.timeout = timeout;
@@ -134,11 +132,9 @@ public final class QueueTail {
             turns.give(access);
             boolean isFull = at.position >= segments.slots();
             int most = Math.min(elements.left(), segments.slots() - (isFull ? 0 : at.position));
-            if (room != null) {
-                most = room.find(access, at.segment, at.position, most);
-                if (most == 0) {
-                    return false;
-                }
+            most = room.find(access, at.segment, at.position, most);
+            if (most == 0) {
+                return false;
             }
             if (isFull) {
                 extend(access, most);

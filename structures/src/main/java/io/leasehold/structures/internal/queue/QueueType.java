@@ -32,24 +32,33 @@ public record QueueType(String name, Root root) implements HeapType {
     public static final QueueType TYPE =
             new QueueType("queue", new Root(QueueShape.FORMAT, Range.singleton((long) QueueShape.ROOT_BYTES), LeaseTerms.PASSING));
 
-    /// Opens a queue. If it exists and the call `isStrict`, it must have been created with `options`.
+    /// Opens a queue, and sets what is `stated`.
+    ///
+    /// @param options those of a new queue
     public <E> Share<QueueStore<E>> open(Opener opener, String queue, Codec<E> codec, QueueOptions options, AccessPath path,
-            boolean isStrict, HandleSettings settings) {
-        // A queue that takes the place of this one must have its shape.
-        AtomicReference<@Nullable QueueOptions> first = new AtomicReference<>();
+            QueueShape.Wanted stated, HandleSettings settings) {
+        // A queue that takes the place of this one is created with its shape, and must have its delivery.
+        AtomicReference<@Nullable QueueOptions> last = new AtomicReference<>();
         Function<Memory, QueueEngine<E>> engines = memory -> {
-            QueueOptions before = first.get();
-            QueueEngine<E> engine = QueueEngine.open(memory, queue, codec, before != null ? before : options, path,
-                    isStrict || before != null);
+            QueueOptions before = last.get();
+            QueueEngine<E> engine = before == null ? QueueEngine.open(memory, queue, codec, options, path, stated)
+                    : QueueEngine.open(memory, queue, codec, before, path,
+                            new QueueShape.Wanted(stated.capacity(), 0, before.delivery(), stated.visibilityNanos()));
             QueueShape stored = engine.shape();
-            first.set(new QueueOptions(options.protection(), stored.capacity(), stored.slots(), stored.delivery(),
+            last.set(new QueueOptions(options.protection(), stored.capacity(), stored.slots(), stored.delivery(),
                     Duration.ofNanos(stored.visibilityNanos()), options.timeout()));
             return engine;
         };
         Description wanted = describe(queue, QueueShape.of(options, codec));
-        return opener.<QueueStore<E>>open(wanted, settings.with(QueueRoot.limitOf(options)), List.of(codec, options, path, isStrict),
-                (client, found) -> new ReplicatedQueue<>(client, found, codec, options, isStrict && !found.spec().equals(wanted.spec())),
-                new Heaps.Use<>(options.protection(), _ -> newRootBytes(), engines, calls -> new DirectQueue<>(calls, options.timeout())));
+        return opener.<QueueStore<E>>open(wanted, settings.with(QueueRoot.limitOf(options)), List.of(codec, options, path, stated),
+                (client, found) -> new ReplicatedQueue<>(client, found, codec, options, stated),
+                new Heaps.Use<>(options.protection(), _ -> newRootBytes(), engines, calls -> new DirectQueue<>(calls, options.timeout())))
+                .after(store -> {
+                    // A store that other handles share may have been opened before a change.
+                    if (stated.mayChange() && last.get() == null) {
+                        store.configure(queue, stated);
+                    }
+                });
     }
 
     @Override

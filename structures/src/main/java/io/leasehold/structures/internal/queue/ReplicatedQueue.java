@@ -5,6 +5,7 @@ import io.leasehold.structures.Codec;
 import io.leasehold.structures.QueueOptions;
 import io.leasehold.structures.internal.queue.layout.QueueShape;
 import io.leasehold.structures.internal.replicated.ClusterClient;
+import io.leasehold.structures.internal.replicated.StoredSettings;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
 import io.leasehold.structures.internal.replicated.protocol.Edit;
 import io.leasehold.structures.internal.replicated.protocol.LogPosition;
@@ -27,6 +28,7 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.NoSuchElementException;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -40,22 +42,21 @@ public final class ReplicatedQueue<E> implements QueueStore<E> {
     private final String what;
     private final Codec<E> codec;
     private final QueueShape shape;
+    private final StoredSettings settings;
     private final Duration timeout;
 
     private record Page(Answer.Elements answer, LogPosition position) {
     }
 
-    /// @param isStrict whether the queue must have been created with the capacity and the delivery of `options`
-    public ReplicatedQueue(ClusterClient client, Structure structure, Codec<E> codec, QueueOptions options, boolean isStrict) {
+    public ReplicatedQueue(ClusterClient client, Structure structure, Codec<E> codec, QueueOptions options, QueueShape.Wanted wanted) {
         Spec spec = structure.spec();
         QueueOptions bounded = options.withCapacity(Math.toIntExact(spec.capacity()));
         shape = QueueShape.of(spec.visibilityMicros() == 0
                 ? QueueOptions.bounded(bounded.capacity()).withSlotsPerSegment(options.slotsPerSegment())
                         .withVisibility(options.visibility())
                 : bounded.acknowledged(Duration.of(spec.visibilityMicros(), ChronoUnit.MICROS)), codec);
-        if (isStrict) {
-            shape.requireSame(spec.name(), QueueShape.of(options, codec));
-        }
+        QueueShape _ = wanted.applyTo(spec.name(), shape);
+        settings = new StoredSettings(client, structure);
         this.client = client;
         this.codec = codec;
         timeout = options.timeout();
@@ -66,6 +67,16 @@ public final class ReplicatedQueue<E> implements QueueStore<E> {
     @Override
     public QueueShape shape() {
         return shape;
+    }
+
+    @Override
+    public int capacity() {
+        return Math.toIntExact(settings.read(true).capacity());
+    }
+
+    @Override
+    public void configure(String name, QueueShape.Wanted wanted) {
+        Spec _ = settings.change(new Operation.Configure(wanted.capacity(), TimeUnit.NANOSECONDS.toMicros(wanted.visibilityNanos()), 0));
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.leasehold.structures.internal.queue;
 import io.leasehold.lease.HeapKind;
 import io.leasehold.lease.internal.resident.Declined;
 import io.leasehold.lease.internal.resident.ResidentMemory;
+import io.leasehold.structures.QueueOptions;
 import io.leasehold.structures.internal.queue.layout.QueueShape;
 import io.leasehold.structures.internal.queue.layout.QueueSlot;
 import io.leasehold.structures.internal.queue.layout.RunBuffer;
@@ -13,7 +14,6 @@ import java.nio.ByteBuffer;
 /// Puts elements in the node's memory, by the steps of [QueueTail]. Not thread-safe.
 final class ResidentTail {
     private final ResidentMemory memory;
-    private final QueueShape shape;
     private final ResidentSegments segments;
     private final ResidentSegments.Cursor tail;
     private final SegmentLayout layout;
@@ -21,7 +21,6 @@ final class ResidentTail {
 
     ResidentTail(ResidentMemory memory, QueueShape shape, ResidentSegments segments) {
         this.memory = memory;
-        this.shape = shape;
         this.segments = segments;
         tail = segments.tail;
         layout = segments.layout;
@@ -69,11 +68,12 @@ final class ResidentTail {
 
     /// Elements that were removed from the middle count here, so only a client can tell that the queue is full.
     private int room(int most) {
-        if (!shape.isBounded()) {
+        int capacity = QueueShape.capacityIn(memory.word(memory.root() + QueueShape.CAPACITY_AT));
+        if (capacity == QueueOptions.UNBOUNDED) {
             return most;
         }
         segments.head.update();
-        long left = shape.capacity() - layout.between(segments.head.segment, segments.head.position, tail.segment, tail.position);
+        long left = capacity - layout.between(segments.head.segment, segments.head.position, tail.segment, tail.position);
         if (left <= 0) {
             throw new Declined("the queue may be full");
         }

@@ -1,5 +1,6 @@
 package io.leasehold.structures.internal.queue;
 
+import io.leasehold.structures.QueueOptions;
 import io.leasehold.structures.internal.memory.Access;
 import io.leasehold.structures.internal.queue.layout.SegmentLayout;
 import io.leasehold.structures.internal.queue.layout.SlotPage;
@@ -20,13 +21,11 @@ public final class Room {
     private static final int PAGE = 1024;
 
     private final Segments segments;
-    private final int capacity;
     private volatile Segments.Place taken = new Segments.Place(0, 0);
     private volatile Map<Long, Long> front = Map.of();
 
     public Room(Segments segments) {
         this.segments = segments;
-        capacity = segments.shape.capacity();
     }
 
     /// The slot of the first element that waited at the last count, with its value: whoever makes room changes it.
@@ -38,6 +37,10 @@ public final class Room {
     ///
     /// @return at most `most`; 0 if the queue was full
     int find(Access access, long tail, int end, int most) {
+        int capacity = segments.shape.capacity();
+        if (capacity == QueueOptions.UNBOUNDED) {
+            return most;
+        }
         Segments.Place known = taken;
         long left = known.segment() == 0 ? 0 : capacity - segments.layout.between(known.segment(), known.position(), tail, end);
         if (left < most) {

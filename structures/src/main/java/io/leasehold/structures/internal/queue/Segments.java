@@ -8,6 +8,7 @@ import io.leasehold.structures.internal.memory.Access;
 import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.memory.StaleAccess;
 import io.leasehold.structures.internal.queue.layout.ElementPlace;
+import io.leasehold.structures.internal.queue.layout.QueueRoot;
 import io.leasehold.structures.internal.queue.layout.QueueShape;
 import io.leasehold.structures.internal.queue.layout.QueueSlot;
 import io.leasehold.structures.internal.queue.layout.SegmentLayout;
@@ -35,11 +36,13 @@ import java.util.function.Predicate;
 /// restart.
 public final class Segments {
     final Memory memory;
-    final QueueShape shape;
+    /// As it was read last; see [#followSettings].
+    volatile QueueShape shape;
     final SegmentLayout layout;
     final Leftovers leftovers;
     private static final Logger LOG = System.getLogger(Segments.class.getName());
     private static final long NEVER = Long.MIN_VALUE;
+    private static final long SETTINGS_NANOS = 1_000_000_000;
 
     /// Whether `head` was moved by this session since the last recycling.
     private volatile boolean isDue;
@@ -50,6 +53,7 @@ public final class Segments {
     /// See [#nextTag()].
     private final AtomicLong tags;
     private volatile Place taken = new Place(0, 0);
+    private volatile long settingsNanos;
 
     /// A slot of a segment.
     record Place(long segment, int position) {
@@ -58,6 +62,7 @@ public final class Segments {
     /// The same list on another memory, with the hints of `previous`.
     Segments(Memory memory, Segments previous) {
         this(memory, previous.shape, previous.tags);
+        settingsNanos = previous.settingsNanos;
         isDue = previous.isDue;
         blockedSince = previous.blockedSince;
         examined = previous.examined;
@@ -75,6 +80,16 @@ public final class Segments {
         this.shape = shape;
         layout = new SegmentLayout(shape.slots());
         leftovers = new Leftovers(this);
+        settingsNanos = memory.clock().getAsLong();
+    }
+
+    /// Reads the shape again if it is a second old, since another client may have changed the capacity or the visibility.
+    void followSettings(TimeLimit timeout) {
+        long nowNanos = memory.clock().getAsLong();
+        if (nowNanos - settingsNanos >= SETTINGS_NANOS) {
+            shape = QueueRoot.open(memory, "", shape, timeout);
+            settingsNanos = nowNanos;
+        }
     }
 
     int slots() {

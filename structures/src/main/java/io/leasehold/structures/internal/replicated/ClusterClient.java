@@ -31,6 +31,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -42,6 +43,8 @@ public final class ClusterClient {
     /// The most commands that a handle has in flight. Each lane costs its groups one kept answer.
     private static final int LANES_MAX = 256;
     private static final Duration AWAIT_TIMEOUT = Duration.ofMillis(2500);
+    private static final long UPGRADE_WAIT_NANOS = TimeUnit.SECONDS.toNanos(7);
+    private static final long UPGRADE_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private final Peers peers;
     private final TimeLimit timeout;
@@ -165,7 +168,8 @@ public final class ClusterClient {
             Response response = send(place.group(), search, new Request.Propose(command), since).response();
             Answer answer = response.answer();
             // A leader that refuses without proposing tells no time, and does not know what has become of an earlier attempt.
-            if (search.isInDoubt() && response.timeMicros() == 0 && (answer instanceof Answer.Full || answer instanceof Answer.Failed)) {
+            if (search.isInDoubt() && response.timeMicros() == 0
+                    && (answer instanceof Answer.Full || answer instanceof Answer.Failed || answer.equals(Request.NOT_UPGRADED))) {
                 throw search.inDoubt("the leader has refused the retry", null);
             }
             if (!(answer instanceof Answer.Forgotten)) {
@@ -175,6 +179,17 @@ public final class ClusterClient {
                 throw search.inDoubt("the group has forgotten this client since", null);
             }
         }
+    }
+
+    /// Repeats a request for a while if the leader does not know all members to be of its release. A new cluster takes a moment for that.
+    public Response onceUpgraded(Deadline deadline, Supplier<Response> request) {
+        Response response = request.get();
+        while (response.answer().equals(Request.NOT_UPGRADED)
+                && deadline.elapsedNanos() < Math.min(UPGRADE_WAIT_NANOS, deadline.timeoutNanos() - ATTEMPT_NANOS)) {
+            pacing.pause(UPGRADE_PAUSE_NANOS);
+            response = request.get();
+        }
+        return response;
     }
 
     /// Sends a request that changes nothing to the leader of `group`.

@@ -11,4 +11,9 @@ public interface LibraryType<S, O, R> extends ObjectType<S, O, R> {
     default long sizeOf(DataInput snapshot) throws IOException {
         return 0;
     }
+
+    /// Whether a replica of 0.3.0 could not apply an operation.
+    default boolean needsUpgrade(O operation) {
+        return false;
+    }
 }

@@ -31,6 +31,10 @@ public record ObjectStore(ClusterClient client, Structure structure, boolean tru
         return client.askSince(since, place.group(), new Request.Query(place.slot(), trustsClocks, operation), deadline).response();
     }
 
+    public StoredSettings settings() {
+        return new StoredSettings(client, structure);
+    }
+
     /// The result in a response, or the failure.
     public static byte[] resultOf(Response response, Deadline deadline) {
         return ClusterClient.expect(response.answer(), Answer.Data.class, deadline).bytes();

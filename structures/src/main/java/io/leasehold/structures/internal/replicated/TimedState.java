@@ -12,8 +12,11 @@ public interface TimedState {
     /// Sets the time, which never goes back, and does a bounded part of what is due.
     void advance(long timeMicros);
 
-    /// Has the next ids that it gives out be at least its time, so that none comes back after a restore. A replica of 0.3.0 does not.
-    void dateIds();
+    /// Comes after each [#advance] once no replica is of 0.3.0, which follows other rules.
+    void followCurrentRules();
+
+    /// Takes the settings of a spec that has changed.
+    void configure(Spec spec);
 
     /// When [#advance] next has something to do.
     long dueMicros();

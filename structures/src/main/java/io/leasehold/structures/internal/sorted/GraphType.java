@@ -19,12 +19,14 @@ import java.util.concurrent.atomic.LongAdder;
 /// The type of all graphs. A snapshot is that of [SortedEntries] with a key `length:u16 from 0:u8 to` for each direction of an edge.
 public final class GraphType implements LibraryType<GraphType.State, KeyedOperation<GraphType.Verb>, SortedResult> {
     private static final Codec<KeyedOperation<Verb>> OPERATIONS =
-            KeyedOperation.codec(List.of(Verb.ADD, Verb.REMOVE, Verb.CONTAINS, Verb.DEGREE, Verb.NEIGHBOURS, Verb.EDGES));
+            KeyedOperation.codec(List.of(Verb.ADD, Verb.REMOVE, Verb.CONTAINS, Verb.DEGREE, Verb.NEIGHBOURS, Verb.EDGES, Verb.SAMPLE));
     /// What a vertex takes in the table of degrees, besides its bytes.
     private static final int VERTEX_BYTES = 100;
+    private static final int SAMPLE_MAX = 256;
 
-    /// `NEIGHBOURS` gives a page of vertices, which follows `other` unless `number` is 0. The other results are numbers.
-    public enum Verb { ADD, REMOVE, CONTAINS, DEGREE, NEIGHBOURS, EDGES }
+    /// `NEIGHBOURS` gives a page of vertices, which follows `other` unless `number` is 0, and `SAMPLE` any `number` of them. The other
+    /// results are numbers.
+    public enum Verb { ADD, REMOVE, CONTAINS, DEGREE, NEIGHBOURS, EDGES, SAMPLE }
 
     /// One replica. Operations on different vertices may run at the same time.
     public static final class State {
@@ -61,6 +63,14 @@ public final class GraphType implements LibraryType<GraphType.State, KeyedOperat
             SortedResult page = arcs.scan(new SortedOperation.Scan(range, false, Operation.BATCH_MAX, false));
             return new SortedResult(page.count(), page.entries().stream().map(Map.Entry::getKey)
                     .map(arc -> Map.entry(Arrays.copyOfRange(arc, first.length, arc.length), Edit.NOTHING)).toList(), page.hasMore());
+        }
+
+        /// The ends of the first arcs.
+        private SortedResult sample(int count) {
+            return new SortedResult(0, arcs.scan(new SortedOperation.Scan(KeyRange.ALL, false, count, false)).entries().stream()
+                    .map(Map.Entry::getKey)
+                    .map(arc -> Arrays.copyOfRange(arc, Short.BYTES + ByteBuffer.wrap(arc).getShort() + 1, arc.length))
+                    .map(vertex -> Map.entry(vertex, Edit.NOTHING)).toList(), false);
         }
     }
 
@@ -102,6 +112,7 @@ public final class GraphType implements LibraryType<GraphType.State, KeyedOperat
             case DEGREE -> SortedResult.of(state.degrees.getOrDefault(hashable(operation.key()), 0L));
             case NEIGHBOURS -> state.neighbours(operation);
             case EDGES -> SortedResult.of(state.edges.sum());
+            case SAMPLE -> state.sample(Math.clamp(operation.number(), 1, SAMPLE_MAX));
         };
     }
 
@@ -121,7 +132,7 @@ public final class GraphType implements LibraryType<GraphType.State, KeyedOperat
 
     @Override
     public boolean mayRunBeside(KeyedOperation<Verb> query, KeyedOperation<Verb> change) {
-        return query.verb() != Verb.EDGES && !touches(change, query.key());
+        return query.verb() != Verb.EDGES && query.verb() != Verb.SAMPLE && !touches(change, query.key());
     }
 
     @Override

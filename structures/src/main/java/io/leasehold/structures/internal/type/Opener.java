@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param connection always returns the same session, which it may have to connect first
 /// @param joinsCluster whether a session with one member of a cluster leads to that cluster's names too
-/// @param creates whether opening an unreplicated name that is free makes the structure
+/// @param creates whether opening a name that is free makes the structure
 public record Opener(Supplier<Session> connection, Pacing pacing, List<StructureType> types, Share.Table shares, boolean joinsCluster,
         boolean creates) {
     /// How a kind opens a structure that has no replicas.
@@ -124,7 +124,7 @@ public record Opener(Supplier<Session> connection, Pacing pacing, List<Structure
                 + " durable; start it with --data, or embed one by Leasehold.embedded(Path)", name, replicas);
         Replication catalogue = replication(settings.timeout()).orElse(null);
         Structure found = catalogue == null ? null
-                : (settings.recreates() ? catalogue.find(name) : catalogue.open(wanted, settings)).orElse(null);
+                : (settings.recreates() || !creates ? catalogue.find(name) : catalogue.open(wanted, settings)).orElse(null);
         if (found != null) {
             wanted.require(recognise(found.spec()));
         }
@@ -136,8 +136,8 @@ public record Opener(Supplier<Session> connection, Pacing pacing, List<Structure
             return shares.of(List.of(catalogue.client().peers().cluster(), found, wanted, settings, options), name,
                     () -> replicated.apply(catalogue.client().boundTo(found), found));
         }
-        if (plain == null) {
-            throw NoSuchNameException.of(noReplicated(wanted.type(), name) + "; replicas(…) creates it", null);
+        if (plain == null || replicas > 0) {
+            throw NoSuchNameException.of(noReplicated(wanted.type(), name) + (creates ? "; replicas(…) creates it" : ""), null);
         }
         if (catalogue != null) {
             awaitRoster(catalogue.client().peers().layout(), settings.timeout());

@@ -8,6 +8,7 @@ import io.leasehold.structures.ObjectType;
 import io.leasehold.structures.internal.replicated.Checkups;
 import io.leasehold.structures.internal.replicated.ClusterClient;
 import io.leasehold.structures.internal.replicated.Peers;
+import io.leasehold.structures.internal.replicated.StoredSettings;
 import io.leasehold.structures.internal.replicated.protocol.Answer;
 import io.leasehold.structures.internal.replicated.protocol.Decoder;
 import io.leasehold.structures.internal.replicated.protocol.Layout;
@@ -32,6 +33,11 @@ public record Replication(Session session, ClusterClient client) {
 
     private Optional<Structure> find(String name, Deadline deadline) {
         return client.onCatalogue(new Operation.Find(name), deadline).structure();
+    }
+
+    /// The structure with the settings that it has now. Unless it `waits`, it fails soon if their group has no leader.
+    public Structure current(Structure listed, boolean waits) {
+        return listed.spec().isConfigurable() ? listed.with(new StoredSettings(client.boundTo(listed), listed).read(waits)) : listed;
     }
 
     public List<Structure> list() {

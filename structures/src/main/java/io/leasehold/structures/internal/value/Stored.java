@@ -4,6 +4,7 @@ import io.leasehold.structures.Codec;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 
 /// A key, value or element together with the bytes from which it was decoded.
 ///
@@ -23,6 +24,13 @@ public record Stored<T>(T value, MemorySegment bytes) {
         MemorySegment bytes = MemorySegment.ofArray(new byte[codec.encodedBytes(value)]);
         codec.encode(value, bytes);
         return new Stored<>(value, bytes);
+    }
+
+    /// The bytes with which `value` takes the place of `stored`; `null` if the codec's own will do.
+    public static <T> @Nullable MemorySegment over(Codec<T> codec, T value, MemorySegment stored) {
+        return codec instanceof EvolvingCodec evolving
+                ? MemorySegment.ofArray(evolving.keepUnknown(stored.toArray(ValueLayout.JAVA_BYTE), ArrayCodec.encode(codec, value)))
+                : null;
     }
 
     public boolean hasBytes(MemorySegment other) {

@@ -1,12 +1,16 @@
 package io.leasehold.structures.internal.work;
 
 import io.leasehold.structures.internal.replicated.ObjectStore;
+import io.leasehold.structures.internal.replicated.protocol.Answer;
 import io.leasehold.structures.internal.replicated.protocol.Decoder;
 import io.leasehold.structures.internal.replicated.protocol.LogPosition;
+import io.leasehold.structures.internal.replicated.protocol.Request;
 import io.leasehold.structures.internal.replicated.protocol.Response;
+import io.leasehold.structures.internal.replicated.protocol.Spec;
 import io.leasehold.structures.internal.retry.Deadline;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// A work queue behind a group's log. Its leader appends an entry when a job falls due, which ends the watches. Thread-safe.
@@ -24,7 +28,7 @@ final class ReplicatedWork implements WorkStore {
         @Override
         public WorkResult run(WorkOperation operation, boolean waits) {
             Deadline deadline = object.client().begin(what).waiting(waits);
-            Response response = object.applySince(LogPosition.NONE, deadline, operation.encode(), operation.isQuery());
+            Response response = send(LogPosition.NONE, deadline, operation);
             position = response.position();
             return resultOf(response, deadline);
         }
@@ -47,7 +51,7 @@ final class ReplicatedWork implements WorkStore {
         @Override
         public WorkResult run(WorkOperation settle, boolean waits) {
             Deadline deadline = object.client().begin(what).waiting(waits);
-            Response response = object.applySince(since, deadline, settle.encode(), false);
+            Response response = send(since, deadline, settle);
             return response.isRewound() ? new WorkResult.Done(0) : resultOf(response, deadline);
         }
     }
@@ -55,6 +59,30 @@ final class ReplicatedWork implements WorkStore {
     ReplicatedWork(ObjectStore object, String what) {
         this.object = object;
         this.what = what;
+    }
+
+    private Response send(LogPosition since, Deadline deadline, WorkOperation operation) {
+        Supplier<Response> request = () -> object.applySince(since, deadline, operation.encode(), operation.isQuery());
+        if (!operation.needsUpgrade()) {
+            return request.get();
+        }
+        // A consumer can do without its reason, and should not wait for that.
+        Response response = operation instanceof WorkOperation.Explain ? request.get() : object.client().onceUpgraded(deadline, request);
+        if (response.answer().equals(Request.NOT_UPGRADED)
+                || (response.answer() instanceof Answer.Failed(boolean _, String detail) && detail.endsWith(Decoder.OF_LATER_RELEASE))) {
+            throw WorkStore.needsUpgrade(what);
+        }
+        return response;
+    }
+
+    @Override
+    public WorkShape shape() {
+        return WorkShape.of(object.settings().read(true));
+    }
+
+    @Override
+    public void configure(WorkShape.Wanted stated) {
+        Spec _ = object.settings().change(stated.change());
     }
 
     private static WorkResult resultOf(Response response, Deadline deadline) {

@@ -1,5 +1,7 @@
 package io.leasehold.structures.internal.work;
 
+import com.google.common.base.Preconditions;
+import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.structures.AccessPath;
 import io.leasehold.structures.internal.async.Waiters;
 import io.leasehold.structures.internal.handle.CallLink;
@@ -12,6 +14,7 @@ import io.leasehold.structures.internal.memory.leased.HeapMemory;
 import io.leasehold.structures.internal.memory.leased.SpreadMemory;
 import io.leasehold.structures.internal.replicated.protocol.Decoder;
 import io.leasehold.structures.internal.retry.TimeLimit;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -23,7 +26,8 @@ import org.jspecify.annotations.Nullable;
 /// The calls of one attachment to a [WorkService]. Thread-safe.
 ///
 /// @param idle what each line said when it was last found idle
-record WorkEngine(HeapMemory memory, CallLink link, String what, Map<Boolean, Idle> idle) implements Engine<WorkEngine> {
+record WorkEngine(HeapMemory memory, CallLink link, String what, TimeLimit timeout, Map<Boolean, Idle> idle)
+        implements Engine<WorkEngine> {
     /// A watch is renewed after this time, which bounds the harm of one that the node has lost.
     private static final long WATCH_NANOS_MAX = TimeUnit.SECONDS.toNanos(20);
 
@@ -33,7 +37,7 @@ record WorkEngine(HeapMemory memory, CallLink link, String what, Map<Boolean, Id
 
     static WorkEngine of(Memory memory, String what, TimeLimit timeout) {
         CallLink link = CallLink.required(home(memory), AccessPath.CALLS, StructureCalls.describe(StructureCalls.WORK_QUEUE), timeout);
-        return new WorkEngine((HeapMemory) memory, link, what, new ConcurrentHashMap<>());
+        return new WorkEngine((HeapMemory) memory, link, what, timeout, new ConcurrentHashMap<>());
     }
 
     private static Memory home(Memory memory) {
@@ -42,10 +46,33 @@ record WorkEngine(HeapMemory memory, CallLink link, String what, Map<Boolean, Id
 
     @Override
     public WorkEngine on(Memory other) {
-        return new WorkEngine((HeapMemory) other, link.on(home(other)), what, idle);
+        return new WorkEngine((HeapMemory) other, link.on(home(other)), what, timeout, idle);
+    }
+
+    /// Sets what is stated, unless the principal may only read the queue, and returns the shape.
+    ///
+    /// @param fresh the shape of a queue that is new
+    WorkShape open(String name, WorkShape fresh, WorkShape.Wanted stated) {
+        WorkShape found = WorkRoot.open(memory, name, fresh, timeout);
+        Preconditions.checkArgument(found.codec().equals(stated.codec()), "'%s' has the codec '%s'", name, found.codec());
+        if (stated.or(found).equals(found)) {
+            return found;
+        }
+        try {
+            memory.requireWritable();
+            Preconditions.checkArgument(link.isCurrent(), "'%s' has %s, which cannot change while its node is of 0.3.0", name, found);
+            ByteBuffer _ = link.insist(what, CallLink.newRequest(true, 1 + 2 * Long.BYTES + Integer.BYTES).put(WorkService.CONFIGURE)
+                    .putLong(stated.capacity()).putLong(stated.visibilityMicros()).putInt(stated.maxDeliveries()), true);
+            return stated.or(found);
+        } catch (AccessDeniedException _) {
+            return found;
+        }
     }
 
     WorkResult run(WorkOperation operation) {
+        if (operation.needsUpgrade() && !link.isCurrent()) {
+            throw WorkStore.needsUpgrade(what);
+        }
         byte[] bytes = operation.encode();
         boolean isUpdate = !operation.isQuery();
         WorkResult result = Decoder.read(link.insist(what, CallLink.newRequest(isUpdate, bytes.length).put(bytes), isUpdate),
@@ -70,7 +97,18 @@ record WorkEngine(HeapMemory memory, CallLink link, String what, Map<Boolean, Id
         link.close();
     }
 
-    record Store(Calls<WorkEngine> calls) implements WorkStore {
+    /// @param first the shape with which it was opened
+    record Store(Calls<WorkEngine> calls, String name, WorkShape first) implements WorkStore {
+        @Override
+        public WorkShape shape() {
+            return calls.call(engine -> WorkRoot.open(engine.memory, name, first, engine.timeout));
+        }
+
+        @Override
+        public void configure(WorkShape.Wanted stated) {
+            WorkShape _ = calls.call(engine -> engine.open(name, first, stated));
+        }
+
         @Override
         public <T extends @Nullable Object> T apply(Function<Target, T> use) {
             return calls.onHandle(handle -> use.apply(new OnHandle(handle)));

@@ -54,7 +54,13 @@ public final class WorkObjectType implements LibraryType<WorkState, WorkOperatio
 
     @Override
     public boolean mayGrow(WorkOperation operation) {
-        return operation instanceof WorkOperation.Add;
+        return operation instanceof WorkOperation.Add || operation instanceof WorkOperation.Submit
+                || operation instanceof WorkOperation.Explain;
+    }
+
+    @Override
+    public boolean needsUpgrade(WorkOperation operation) {
+        return operation.needsUpgrade();
     }
 
     @Override

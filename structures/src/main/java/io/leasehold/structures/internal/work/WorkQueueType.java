@@ -41,16 +41,18 @@ public record WorkQueueType(String name, Root root) implements HeapType {
         AtomicReference<WorkShape> shape = new AtomicReference<>(wanted.orDefaults());
         Function<Memory, WorkEngine> engines = memory -> {
             WorkEngine engine = WorkEngine.of(memory, what, settings.timeout());
-            WorkShape stored = WorkRoot.open(memory, queue, Objects.requireNonNull(shape.get()), settings.timeout());
-            wanted.require(queue, stored);
-            shape.set(stored);
+            shape.set(engine.open(queue, Objects.requireNonNull(shape.get()), wanted));
             return engine;
         };
-        return opener.<WorkStore>open(describe(queue, wanted.orDefaults()), settings, List.of(wanted), (client, found) -> {
-            wanted.require(queue, WorkShape.of(found.spec()));
-            // Queries go through the log, so that they see what has fallen due.
-            return new ReplicatedWork(new ObjectStore(client, found, false), what);
-        }, new Heaps.Use<>(Protection.STRUCTURE, _ -> newRootBytes(), engines, WorkEngine.Store::new));
+        // Queries go through the log, so that they see what has fallen due.
+        return opener.<WorkStore>open(describe(queue, wanted.orDefaults()), settings, List.of(wanted),
+                (client, found) -> new ReplicatedWork(new ObjectStore(client, found, false), what),
+                new Heaps.Use<>(Protection.STRUCTURE, _ -> newRootBytes(), engines,
+                        calls -> new WorkEngine.Store(calls, queue, Objects.requireNonNull(shape.get())))).after(store -> {
+                            if (wanted.mayChange()) {
+                                store.configure(wanted);
+                            }
+                        });
     }
 
     /// Counts the jobs of the unreplicated queues at one node, and of the replicated ones in these groups.

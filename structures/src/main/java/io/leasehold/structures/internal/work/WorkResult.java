@@ -10,6 +10,14 @@ public sealed interface WorkResult {
     record Done(int count) implements WorkResult {
     }
 
+    /// The jobs have this id and the next ones.
+    record Added(long firstId) implements WorkResult {
+    }
+
+    /// What consumers have said of each job; empty if they have said nothing, or it is no dead letter.
+    record Reasons(int maxDeliveries, List<String> reasons) implements WorkResult {
+    }
+
     /// Nothing was added, because the queue is at its capacity or else the node is full.
     record Full(boolean isAtCapacity) implements WorkResult {
     }
@@ -47,6 +55,8 @@ public sealed interface WorkResult {
             case Idle(long dueMicros, long nowMicros) -> out.u8(4).i64(dueMicros).i64(nowMicros);
             case Page page -> out.u8(5).i32(page.count).list(page.jobs, Found::encode).i64(page.next).i64(page.end);
             case Counts counts -> out.u8(6).i64(counts.ready).i64(counts.delayed).i64(counts.inFlight).i64(counts.dead);
+            case Added(long firstId) -> out.u8(7).i64(firstId);
+            case Reasons(int maxDeliveries, List<String> reasons) -> out.u8(8).i32(maxDeliveries).list(reasons, Encoder::text);
         }).toBytes();
     }
 
@@ -59,6 +69,8 @@ public sealed interface WorkResult {
             case 4 -> new Idle(in.i64(), in.i64());
             case 5 -> new Page(in.i32(), in.list(Found::decode), in.i64(), in.i64());
             case 6 -> new Counts(in.i64(), in.i64(), in.i64(), in.i64());
+            case 7 -> new Added(in.i64());
+            case 8 -> new Reasons(in.i32(), in.list(Decoder::text));
             default -> throw Decoder.unknown("result", code);
         };
     }

@@ -1,6 +1,7 @@
 package io.leasehold.structures.internal.work;
 
 import com.google.common.base.Preconditions;
+import io.leasehold.lease.internal.resident.ResidentMemory;
 import io.leasehold.structures.internal.memory.Access;
 import io.leasehold.structures.internal.memory.Exclusive;
 import io.leasehold.structures.internal.memory.Memory;
@@ -45,8 +46,7 @@ final class WorkRoot {
                 }
                 try (Exclusive exclusive = memory.exclusive(memory.root(), BYTES, timeout.length())) {
                     if (access.readWordNow(memory.root()) == 0) {
-                        byte[] stored = new Encoder().bytes(shape.encode(new Encoder()).toBytes()).toBytes();
-                        exclusive.write(memory.root() + SHAPE_OFFSET, MemorySegment.ofArray(Arrays.copyOf(stored, BYTES - SHAPE_OFFSET)));
+                        exclusive.write(memory.root() + SHAPE_OFFSET, MemorySegment.ofArray(encode(shape)));
                         exclusive.writeWord(memory.root(), FORMAT);
                     }
                 }
@@ -54,6 +54,14 @@ final class WorkRoot {
                 budget.restart(e);
             }
         }
+    }
+
+    private static byte[] encode(WorkShape shape) {
+        return Arrays.copyOf(new Encoder().bytes(shape.encode(new Encoder()).toBytes()).toBytes(), BYTES - SHAPE_OFFSET);
+    }
+
+    static void change(ResidentMemory memory, WorkShape shape) {
+        memory.write(memory.root() + SHAPE_OFFSET, encode(shape), BYTES - SHAPE_OFFSET);
     }
 
     static WorkShape decode(String name, MemorySegment root) {

@@ -11,8 +11,11 @@ import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.util.concurrent.TimeUnit;
 
-/// Runs a [WorkState] in a node's resident engine, by the node's monotonic clock. A call has one operation.
+/// Runs a [WorkState] in a node's resident engine, by the node's monotonic clock. A call has one [WorkOperation], or changes the settings:
+/// `128:u8 capacity:i64 visibilityMicros:i64 maxDeliveries:i32`, with 0 for one that stays.
 final class WorkService implements Service {
+    static final byte CONFIGURE = (byte) 128;
+
     private final ResidentMemory memory;
     private final WorkState state;
     private final Charge charge;
@@ -30,6 +33,10 @@ final class WorkService implements Service {
 
     @Override
     public void serve(ByteBuffer operations, boolean mayWrite, GrowingBuffer results) {
+        if (mayWrite && operations.hasRemaining() && operations.get(operations.position()) == CONFIGURE) {
+            configure(operations.position(operations.position() + 1));
+            return;
+        }
         WorkOperation operation = decode(operations);
         if (!mayWrite && !operation.isQuery()) {
             throw new Declined("a query must not change the queue");
@@ -38,14 +45,36 @@ final class WorkService implements Service {
         if (growthBytes > 0 && memory.payer().budget().isMakingWay()) {
             throw new Declined("caches are still making way for earlier jobs");
         }
-        state.advance(TimeUnit.NANOSECONDS.toMicros(memory.nanos() - startNanos));
+        advance();
         boolean isFull = growthBytes > 0 && (!memory.payer().mayStore(growthBytes) || charge.bytes() >= memory.limitBytes());
         WorkResult result = isFull ? new WorkResult.Full(false) : state.apply(operation);
+        publish();
+        byte[] encoded = result.encode();
+        results.room(encoded.length).put(encoded);
+    }
+
+    private void advance() {
+        state.advance(TimeUnit.NANOSECONDS.toMicros(memory.nanos() - startNanos));
+        state.followCurrentRules();
+    }
+
+    private void publish() {
         charge.set(state.sizeBytes());
         memory.setWord(WorkRoot.readyWord(memory.root(), false), state.readyMicros(false));
         memory.setWord(WorkRoot.readyWord(memory.root(), true), state.readyMicros(true));
-        byte[] encoded = result.encode();
-        results.room(encoded.length).put(encoded);
+    }
+
+    private void configure(ByteBuffer stated) {
+        WorkShape next;
+        try {
+            next = new WorkShape.Wanted(state.shape().codec(), stated.getLong(), stated.getLong(), stated.getInt()).or(state.shape());
+        } catch (IllegalArgumentException e) {
+            throw new Declined("the settings are malformed: " + e.getMessage());
+        }
+        WorkRoot.change(memory, next);
+        advance();
+        state.configure(next);
+        publish();
     }
 
     private static WorkOperation decode(ByteBuffer operations) {

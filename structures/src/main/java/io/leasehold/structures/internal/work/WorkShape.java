@@ -3,6 +3,7 @@ package io.leasehold.structures.internal.work;
 import com.google.common.base.Preconditions;
 import io.leasehold.structures.internal.replicated.protocol.Decoder;
 import io.leasehold.structures.internal.replicated.protocol.Encoder;
+import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
 import io.leasehold.structures.internal.value.CodecName;
 import java.time.Duration;
@@ -34,14 +35,20 @@ public record WorkShape(String codec, long capacity, long visibilityMicros, int 
             return or(new WorkShape(codec, UNBOUNDED, USUAL_VISIBILITY_MICROS, USUAL_DELIVERIES));
         }
 
-        private WorkShape or(WorkShape other) {
-            return new WorkShape(codec, capacity != 0 ? capacity : other.capacity,
+        /// Returns `other` with what is set here. The capacity [Long#MAX_VALUE] lifts a bound.
+        WorkShape or(WorkShape other) {
+            return new WorkShape(codec, capacity == 0 || capacity == other.capacity ? other.capacity
+                    : capacity == Long.MAX_VALUE ? UNBOUNDED : capacity,
                     visibilityMicros != 0 ? visibilityMicros : other.visibilityMicros,
                     maxDeliveries != 0 ? maxDeliveries : other.maxDeliveries);
         }
 
-        void require(String name, WorkShape stored) {
-            Preconditions.checkArgument(or(stored).equals(stored), "'%s' was created with %s, not %s", name, stored, or(stored));
+        Operation.Configure change() {
+            return new Operation.Configure(capacity, visibilityMicros, maxDeliveries);
+        }
+
+        boolean mayChange() {
+            return !change().equals(Operation.Configure.NOTHING);
         }
     }
 
@@ -51,7 +58,7 @@ public record WorkShape(String codec, long capacity, long visibilityMicros, int 
         return delay.isNegative() ? 0 : Math.ceilDiv(delay.toNanos(), 1000);
     }
 
-    Duration visibility() {
+    public Duration visibility() {
         return Duration.of(visibilityMicros, ChronoUnit.MICROS);
     }
 

@@ -7,8 +7,10 @@ import io.leasehold.structures.ObjectType;
 import io.leasehold.structures.internal.replicated.TimedState;
 import io.leasehold.structures.internal.replicated.protocol.Decoder;
 import io.leasehold.structures.internal.replicated.protocol.Encoder;
+import io.leasehold.structures.internal.replicated.protocol.Spec;
 import java.io.DataInput;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -16,26 +18,33 @@ import java.util.List;
 import java.util.NavigableMap;
 import java.util.NavigableSet;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /// The jobs and the dead letters of a work queue. It is deterministic, and queries do not change it. Not thread-safe.
 ///
 /// Each job is in one of two *lines*, that of consumers or that of dead letters, where it is ready from some time on. A delay and a
 /// visibility timeout are both such a time. A job enters the line of dead letters with its last delivery, so no later step can lose it.
+/// A job that comes back is delivered alone, because any job of a batch may have been the one that has stopped its consumer.
 ///
 /// ```
 /// snapshot = length:i32 shape nowMicros:i64 nextId:i64 lastReceipt:i64 count:i32 job*
-/// job      = id:i64 dueMicros:i64 receipt:i64 deliveries:i32 isDead:u8 isReady:u8 length:i32 byte*
+/// job      = id:i64 dueMicros:i64 receipt:i64 deliveries:i32 death:u8 isReady:u8 length:i32 byte* [reason:text]
 /// ```
+/// `death` is 1 for a dead letter, and 2 for one with a reason.
 public final class WorkState implements TimedState {
     /// A job, the header of its array, and its entries in up to three trees.
     private static final int JOB_BYTES = 240;
     /// Any number of jobs can fall due at once, and the node must not stall. This belongs to the format of a log.
     private static final int ADVANCE_MAX = 4 * WorkOperation.BATCH_MAX;
     private static final Comparator<Job> BY_DUE = Comparator.comparingLong(Job::dueMicros).thenComparingLong(Job::id);
+    private static final int WITH_REASON = 2;
+    /// A string, and the header of its array.
+    private static final int REASON_BYTES = 48;
 
-    private final WorkShape shape;
+    private WorkShape shape;
     private final NavigableMap<Long, Job> jobs = new TreeMap<>();
     private final NavigableMap<Long, Job> deadLetters = new TreeMap<>();
     private final Line live = new Line();
@@ -45,11 +54,16 @@ public final class WorkState implements TimedState {
     private long lastReceipt;
     private long inFlight;
     private long sizeBytes;
+    private boolean deliversReturnsAlone;
 
     /// Immutable, so a snapshot copies only references.
     ///
     /// @param receipt 0 unless a consumer holds it
-    private record Job(long id, long dueMicros, long receipt, int deliveries, boolean isDead, boolean isReady, Pieces bytes) {
+    private record Job(long id, long dueMicros, long receipt, int deliveries, boolean isDead, boolean isReady, Pieces bytes,
+            String reason) {
+        long sizeBytes() {
+            return bytesOf(bytes.length(), reason);
+        }
     }
 
     private static final class Line {
@@ -76,8 +90,46 @@ public final class WorkState implements TimedState {
 
     /// By how much an operation makes [#sizeBytes()] grow at most.
     static long growthBytes(WorkOperation operation) {
-        return operation instanceof WorkOperation.Add(List<Element> elements)
-                ? elements.stream().mapToLong(element -> (long) JOB_BYTES + element.bytes().length).sum() : 0;
+        return switch (operation) {
+            case WorkOperation.Add(List<Element> elements) -> bytesOf(elements);
+            case WorkOperation.Submit(List<Element> elements) -> bytesOf(elements);
+            case WorkOperation.Explain(WorkOperation.Settle settle, String reason) ->
+                settle.receipts().size() * (bytesOf(0, reason) - JOB_BYTES);
+            default -> 0;
+        };
+    }
+
+    private static long bytesOf(List<Element> elements) {
+        return elements.stream().mapToLong(element -> bytesOf(element.bytes().length, element.reason())).sum();
+    }
+
+    private static long bytesOf(int length, String reason) {
+        return (long) JOB_BYTES + length + (reason.isEmpty() ? 0 : REASON_BYTES + (long) Character.BYTES * reason.length());
+    }
+
+    WorkShape shape() {
+        return shape;
+    }
+
+    @Override
+    public void configure(Spec spec) {
+        configure(WorkShape.of(spec));
+    }
+
+    /// A job that has had as many deliveries as are allowed from now on is a dead letter, unless a consumer still acknowledges it.
+    void configure(WorkShape next) {
+        int fewest = Math.min(shape.maxDeliveries(), next.maxDeliveries());
+        List<Job> concerned = next.maxDeliveries() == shape.maxDeliveries() ? List.of()
+                : jobs.values().stream().filter(job -> !job.isDead && job.deliveries >= fewest).toList();
+        concerned.forEach(this::remove);
+        shape = next;
+        for (Job job : concerned) {
+            if (job.receipt == 0 && isSpent(job)) {
+                enqueue(job.id, nowMicros, job.deliveries, true, job.bytes, "");
+            } else {
+                put(job);
+            }
+        }
     }
 
     private Line line(boolean isDead) {
@@ -100,7 +152,7 @@ public final class WorkState implements TimedState {
             unlink(before);
         }
         setOf(job).add(job);
-        sizeBytes += (long) JOB_BYTES + job.bytes.length();
+        sizeBytes += job.sizeBytes();
         if (job.isDead) {
             deadLetters.put(job.id, job);
         } else if (job.receipt != 0) {
@@ -110,7 +162,7 @@ public final class WorkState implements TimedState {
 
     private void unlink(Job job) {
         setOf(job).remove(job);
-        sizeBytes -= (long) JOB_BYTES + job.bytes.length();
+        sizeBytes -= job.sizeBytes();
         if (job.isDead) {
             deadLetters.remove(job.id);
         } else if (job.receipt != 0) {
@@ -118,12 +170,17 @@ public final class WorkState implements TimedState {
         }
     }
 
-    private void enqueue(long id, long dueMicros, int deliveries, boolean isDead, Pieces bytes) {
-        put(new Job(id, dueMicros, 0, deliveries, isDead, dueMicros <= nowMicros, bytes));
+    private void remove(Job job) {
+        jobs.remove(job.id);
+        unlink(job);
     }
 
-    private void hold(Job job, long receipt, int deliveries) {
-        put(new Job(job.id, nowMicros + shape.visibilityMicros(), receipt, deliveries, job.isDead, false, job.bytes));
+    private void enqueue(long id, long dueMicros, int deliveries, boolean isDead, Pieces bytes, String reason) {
+        put(new Job(id, dueMicros, 0, deliveries, isDead, dueMicros <= nowMicros, bytes, isDead ? reason : ""));
+    }
+
+    private void hold(Job job, long receipt, int deliveries, long micros) {
+        put(new Job(job.id, nowMicros + micros, receipt, deliveries, job.isDead, false, job.bytes, job.reason));
     }
 
     @Override
@@ -133,15 +190,17 @@ public final class WorkState implements TimedState {
         promote(dead, ADVANCE_MAX);
     }
 
+    /// Ids that follow the time do not come back after a restore.
     @Override
-    public void dateIds() {
+    public void followCurrentRules() {
         nextId = Math.max(nextId, nowMicros);
+        deliversReturnsAlone = true;
     }
 
     private void promote(Line line, int most) {
         for (int i = 0; i < most && line.dueMicros() <= nowMicros; i++) {
             Job job = line.pending.first();
-            enqueue(job.id, job.dueMicros, job.deliveries, isSpent(job), job.bytes);
+            enqueue(job.id, job.dueMicros, job.deliveries, isSpent(job), job.bytes, job.reason);
         }
     }
 
@@ -164,7 +223,15 @@ public final class WorkState implements TimedState {
         return switch (operation) {
             case WorkOperation.Add(List<Element> elements) -> add(elements);
             case WorkOperation.Receive(boolean isDead, int most) -> receive(line(isDead), most);
-            case WorkOperation.Settle settle -> settle(settle);
+            case WorkOperation.Submit(List<Element> elements) -> {
+                WorkResult result = add(elements);
+                yield result instanceof WorkResult.Done ? new WorkResult.Added(nextId - elements.size()) : result;
+            }
+            case WorkOperation.Settle settle -> settle(settle, "");
+            case WorkOperation.Explain(WorkOperation.Settle settle, String reason) -> settle(settle, reason);
+            case WorkOperation.Cancel(long id) -> cancel(jobs.get(id));
+            case WorkOperation.Reasons(List<Long> ids) -> new WorkResult.Reasons(shape.maxDeliveries(),
+                    ids.stream().map(id -> Optional.ofNullable(jobs.get(id)).map(Job::reason).orElse("")).toList());
             case WorkOperation.Browse(boolean isDeadOnly, long from, long to) ->
                 browse(isDeadOnly ? deadLetters : jobs, from, Math.min(to, nextId));
             case WorkOperation.Redrive(long from, long to) -> redrive(from, Math.min(to, nextId));
@@ -179,7 +246,7 @@ public final class WorkState implements TimedState {
         }
         for (Element element : elements) {
             enqueue(nextId++, nowMicros + element.delayMicros(), element.deliveries(),
-                    element.isDead() || element.deliveries() >= shape.maxDeliveries(), Pieces.of(element.bytes()));
+                    element.isDead() || element.deliveries() >= shape.maxDeliveries(), Pieces.of(element.bytes()), element.reason());
         }
         return new WorkResult.Done(elements.size());
     }
@@ -192,12 +259,27 @@ public final class WorkState implements TimedState {
         }
         lastReceipt++;
         List<WorkResult.Found> received = new ArrayList<>();
-        for (Job job : firstBatch(line.ready, most)) {
+        for (Job job : firstBatch(line.ready, mustGoAlone(line.ready.first()) ? 1 : most)) {
+            if (mustGoAlone(job) && !received.isEmpty()) {
+                break;
+            }
             int deliveries = job.isDead ? job.deliveries : job.deliveries + 1;
-            hold(job, lastReceipt, deliveries);
+            hold(job, lastReceipt, deliveries, shape.visibilityMicros());
             received.add(new WorkResult.Found(job.id, new Element(0, deliveries, job.isDead, job.bytes.joined())));
         }
         return new WorkResult.Received(lastReceipt, received);
+    }
+
+    private boolean mustGoAlone(Job job) {
+        return deliversReturnsAlone && !job.isDead && job.deliveries > 0;
+    }
+
+    private WorkResult cancel(@Nullable Job job) {
+        if (job == null || job.receipt != 0) {
+            return new WorkResult.Done(0);
+        }
+        remove(job);
+        return new WorkResult.Done(1);
     }
 
     private static List<Job> firstBatch(Collection<Job> all, int most) {
@@ -213,7 +295,7 @@ public final class WorkState implements TimedState {
         return batch;
     }
 
-    private WorkResult settle(WorkOperation.Settle settle) {
+    private WorkResult settle(WorkOperation.Settle settle, String given) {
         int count = 0;
         for (WorkOperation.Receipt receipt : settle.receipts()) {
             Job job = jobs.get(receipt.id());
@@ -221,16 +303,15 @@ public final class WorkState implements TimedState {
                 continue;
             }
             count++;
+            String reason = given.isEmpty() ? job.reason : given;
             switch (settle.verdict()) {
-                case ACKNOWLEDGE -> {
-                    jobs.remove(job.id);
-                    unlink(job);
-                }
+                case ACKNOWLEDGE -> remove(job);
                 // The delay is for the next attempt, and a job that becomes a dead letter has none.
                 case RELEASE -> enqueue(job.id, nowMicros + (isSpent(job) == job.isDead ? settle.delayMicros() : 0), job.deliveries,
-                        isSpent(job), job.bytes);
-                case RENEW -> hold(job, job.receipt, job.deliveries);
-                case REJECT -> enqueue(job.id, nowMicros, job.deliveries, true, job.bytes);
+                        isSpent(job), job.bytes, reason);
+                case RENEW -> hold(job, job.receipt, job.deliveries, shape.visibilityMicros());
+                case EXTEND -> hold(job, job.receipt, job.deliveries, Math.max(1, settle.delayMicros()));
+                case REJECT -> enqueue(job.id, nowMicros, job.deliveries, true, job.bytes, reason);
                 case REDRIVE -> putBack(job);
             }
         }
@@ -238,7 +319,7 @@ public final class WorkState implements TimedState {
     }
 
     private void putBack(Job job) {
-        enqueue(job.id, nowMicros, 0, false, job.bytes);
+        enqueue(job.id, nowMicros, 0, false, job.bytes, "");
     }
 
     private WorkResult browse(NavigableMap<Long, Job> source, long from, long end) {
@@ -262,7 +343,7 @@ public final class WorkState implements TimedState {
     /// A job that a consumer holds has no delay, so a restore takes it as timed out.
     private static Element elementOf(Job job, long timeMicros) {
         return new Element(job.receipt != 0 ? 0 : Math.max(0, job.dueMicros - timeMicros), job.deliveries, job.isDead,
-                job.bytes.joined());
+                job.bytes.joined(), job.reason);
     }
 
     @Override
@@ -279,8 +360,9 @@ public final class WorkState implements TimedState {
         return out -> {
             out.write(header);
             for (Job job : all) {
-                out.write(new Encoder().i64(job.id).i64(job.dueMicros).i64(job.receipt).i32(job.deliveries).bool(job.isDead)
-                        .bool(job.isReady).bytes(job.bytes.joined()).toBytes());
+                Encoder one = new Encoder().i64(job.id).i64(job.dueMicros).i64(job.receipt).i32(job.deliveries)
+                        .u8(!job.reason.isEmpty() ? WITH_REASON : job.isDead ? 1 : 0).bool(job.isReady).bytes(job.bytes.joined());
+                out.write((job.reason.isEmpty() ? one : one.text(job.reason)).toBytes());
             }
         };
     }
@@ -291,8 +373,13 @@ public final class WorkState implements TimedState {
         state.nextId = in.readLong();
         state.lastReceipt = in.readLong();
         for (int left = in.readInt(); left > 0; left--) {
-            state.put(new Job(in.readLong(), in.readLong(), in.readLong(), in.readInt(), in.readBoolean(), in.readBoolean(),
-                    Pieces.of(readBytes(in))));
+            long id = in.readLong();
+            long dueMicros = in.readLong();
+            long receipt = in.readLong();
+            int deliveries = in.readInt();
+            int death = in.readUnsignedByte();
+            state.put(new Job(id, dueMicros, receipt, deliveries, death != 0, in.readBoolean(), Pieces.of(readBytes(in)),
+                    death == WITH_REASON ? new String(readBytes(in), StandardCharsets.UTF_8) : ""));
         }
         return state;
     }

@@ -64,12 +64,14 @@ final class WorkStateProperties {
         state = new WorkState(new WorkShape("long", CAPACITY, VISIBILITY, maxDeliveries));
         for (int step = 0; step < 300; step++) {
             int delay = random.nextBoolean() ? 0 : random.nextInt(30);
-            switch (random.nextInt(12)) {
+            switch (random.nextInt(14)) {
                 case 0, 1 -> add(random.nextInt(1, 4), delay);
                 case 2, 3, 4 -> receive(random.nextInt(4) == 0, random.nextInt(1, 4));
                 case 5, 6, 7 -> settle(VERDICTS.get(random.nextInt(VERDICTS.size())), delay, random.nextInt(1, 5));
                 case 8, 9 -> pass(random.nextInt(15));
                 case 10 -> redrive(random.nextLong(nextId + 2), random.nextLong(nextId + 2));
+                case 11 -> cancel(random.nextLong(nextId + 2));
+                case 12 -> configure(random.nextInt(1, 4));
                 default -> {
                     ObjectType.Snapshot snapshot = state.capture();
                     run(new WorkOperation.Receive(false, 2));
@@ -92,13 +94,24 @@ final class WorkStateProperties {
         }
     }
 
+    private void cancel(long id) {
+        boolean isRemoved = model.removeIf(job -> job.id == id && job.receipt == 0);
+        assertThat(run(new WorkOperation.Cancel(id))).isEqualTo(new WorkResult.Done(isRemoved ? 1 : 0));
+    }
+
+    private void configure(int deliveries) {
+        maxDeliveries = deliveries;
+        state.configure(new WorkShape("long", CAPACITY, VISIBILITY, deliveries));
+        model.stream().filter(job -> !job.isDead && job.receipt == 0 && job.deliveries >= deliveries).forEach(job -> free(job, now, true));
+    }
+
     private void receive(boolean isDead, int most) {
         List<Job> expected = model.stream().filter(job -> job.isDead == isDead && job.due <= now)
                 .sorted(Comparator.comparingLong(job -> job.due)).limit(most).toList();
         assertThat(state.isReady(isDead)).isEqualTo(!expected.isEmpty());
         WorkResult result = run(new WorkOperation.Receive(isDead, most));
         if (expected.isEmpty()) {
-            long due = model.stream().filter(job -> (job.isDead || job.deliveries == maxDeliveries) == isDead).mapToLong(job -> job.due)
+            long due = model.stream().filter(job -> (job.isDead || job.deliveries >= maxDeliveries) == isDead).mapToLong(job -> job.due)
                     .min().orElse(Long.MAX_VALUE);
             assertThat(result).isEqualTo(new WorkResult.Idle(due, now));
             return;
@@ -119,11 +132,12 @@ final class WorkStateProperties {
         Job job = model.stream().filter(one -> one.id == receipt.id() && one.receipt == receipt.number()).findAny().orElse(null);
         assertThat(run(new WorkOperation.Settle(verdict, delay, List.of(receipt)))).isEqualTo(new WorkResult.Done(job == null ? 0 : 1));
         if (job != null) {
-            boolean dies = !job.isDead && job.deliveries == maxDeliveries;
+            boolean dies = !job.isDead && job.deliveries >= maxDeliveries;
             switch (verdict) {
                 case ACKNOWLEDGE -> model.remove(job);
                 case RELEASE -> free(job, dies ? now : now + delay, dies || job.isDead);
                 case RENEW -> job.due = now + VISIBILITY;
+                case EXTEND -> job.due = now + Math.max(1, delay);
                 case REJECT -> free(job, now, true);
                 case REDRIVE -> putBack(job);
             }
@@ -144,7 +158,7 @@ final class WorkStateProperties {
     private void pass(int micros) {
         now += micros;
         state.advance(now);
-        model.stream().filter(job -> job.due <= now).forEach(job -> free(job, job.due, job.isDead || job.deliveries == maxDeliveries));
+        model.stream().filter(job -> job.due <= now).forEach(job -> free(job, job.due, job.isDead || job.deliveries >= maxDeliveries));
     }
 
     private void redrive(long from, long to) {

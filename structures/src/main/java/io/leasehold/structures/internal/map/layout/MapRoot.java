@@ -24,7 +24,7 @@ import java.util.Map;
 /// ```
 /// byte      0                8                16          20          24
 ///          +----------------+----------------+-----------+-----------+---------+
-///        0 | magic          | hash seed      | groups:4  | room:4    | limit:4 |
+///        0 | magic          | hash seed      | groups:4  | room:4    | limit:4 |   and MapTraits.revision at 48
 ///       64 | length:4 | name of the key codec                                  |
 ///      128 | length:4 | name of the value codec                                |
 ///      192 | cursor         | due            | MapTraits:40           | events |
@@ -45,7 +45,7 @@ import java.util.Map;
 /// @param shape of the subtables
 /// @param rootDepth of the deepest directory that the root has room for
 /// @param maxDepth of the directory
-/// @param traits as it was created
+/// @param traits as they were when it was opened
 public record MapRoot(long address, int seed, SubtableShape shape, int rootDepth, int maxDepth, MapTraits traits) {
     /// "LHMAP", and the format in the lowest byte. Another format is refused. Format 2: subtables may be merged, entries
     /// expire; 3: keys are hashed by XXH3.

@@ -5,19 +5,26 @@ import com.google.common.collect.Maps;
 import io.leasehold.structures.internal.memory.LittleEndian;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.Map;
+import java.util.function.BiConsumer;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 
 /// What a map is created with beyond its codecs and shape. A cache, and a map with events, is *managed*: only its node writes it.
 ///
-/// The components are the words from byte 208 of a root in format 5 or 6, in this order. A bound or a time of 0 stands for none.
-public record MapTraits(boolean isManaged, long maximumSize, long maximumBytes, long afterWriteNanos, long afterAccessNanos) {
-    public static final MapTraits PLAIN = new MapTraits(false, 0, 0, 0, 0);
-    public static final MapTraits EVENTS = new MapTraits(true, 0, 0, 0, 0);
+/// The first five components are the words from byte 208 of a root in format 5 or 6. A bound or a time of 0 stands for none.
+///
+/// @param revision the word at byte 48, which counts the changes of a cache's settings. Of two copies, the higher one holds.
+public record MapTraits(boolean isManaged, long maximumSize, long maximumBytes, long afterWriteNanos, long afterAccessNanos,
+        long revision) {
+    public static final MapTraits PLAIN = new MapTraits(false, 0, 0, 0, 0, 0);
+    public static final MapTraits EVENTS = new MapTraits(true, 0, 0, 0, 0, 0);
     /// The longest key and value of a managed map together. The node has to buffer them.
     public static final int ENTRY_BYTES_MAX = 1 << 20;
 
     private static final int OFFSET = 208;
+    private static final int REVISION_OFFSET = 48;
     private static final int WORDS = 5;
     /// A partition evicts by itself, so a smaller one would choose its victims among too few.
     private static final long PARTITION_ENTRIES_MIN = 1000;
@@ -29,12 +36,19 @@ public record MapTraits(boolean isManaged, long maximumSize, long maximumBytes, 
         long[] words = LongStream.of(header.asSlice(OFFSET, WORDS * Long.BYTES).toArray(LittleEndian.LONG)).map(word -> Math.max(0, word))
                 .toArray();
         return (format == MapRoot.PARTITIONED_MAGIC || format == MapRoot.MANAGED_MAGIC) && words[0] != 0
-                ? new MapTraits(true, words[1], words[2], words[3], words[4]) : PLAIN;
+                ? new MapTraits(true, words[1], words[2], words[3], words[4], header.get(LittleEndian.LONG, REVISION_OFFSET)) : PLAIN;
     }
 
-    void write(MemorySegment header) {
+    public void write(MemorySegment header) {
+        forEachWord((offset, word) -> header.set(LittleEndian.LONG, offset, word));
+    }
+
+    /// Passes on the offsets and the words in an order in which a concurrent reader never finds a cache without a bound.
+    public void forEachWord(BiConsumer<Integer, Long> write) {
         long[] words = {isManaged ? 1 : 0, maximumSize, maximumBytes, afterWriteNanos, afterAccessNanos};
-        MemorySegment.copy(words, 0, header, LittleEndian.LONG, OFFSET, WORDS);
+        IntStream.range(0, WORDS).boxed().sorted(Comparator.comparing(i -> words[i] == 0))
+                .forEach(i -> write.accept(OFFSET + i * Long.BYTES, words[i]));
+        write.accept(REVISION_OFFSET, revision);
     }
 
     public boolean isCache() {
@@ -51,7 +65,16 @@ public record MapTraits(boolean isManaged, long maximumSize, long maximumBytes, 
 
     /// The traits of each of so many partitions.
     public MapTraits dividedBy(int partitions) {
-        return new MapTraits(isManaged, maximumSize / partitions, maximumBytes / partitions, afterWriteNanos, afterAccessNanos);
+        return new MapTraits(isManaged, partOf(maximumSize, partitions), partOf(maximumBytes, partitions), afterWriteNanos,
+                afterAccessNanos, revision);
+    }
+
+    private static long partOf(long bound, int partitions) {
+        return bound == 0 ? 0 : Math.max(1, bound / partitions);
+    }
+
+    public MapTraits orLater(MapTraits other) {
+        return other.revision > revision ? other : this;
     }
 
     /// Those that are set, by their names in a dump.

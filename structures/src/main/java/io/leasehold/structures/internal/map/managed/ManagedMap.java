@@ -22,8 +22,6 @@ public final class ManagedMap {
     public static final long KEEP_LIFE = -1;
 
     static final int ATTEMPTS_MAX = 48;
-    /// A block holds its expiry and never changes, so a read has to copy it. This slack spares all but 16 reads of each idle period that.
-    private static final int SLACK_PART = 16;
     /// Memory that readers' leases hold comes back about so much later. Meanwhile a cache evicts no more than this part for it.
     private static final long RECLAIM_NANOS = 2_000_000_000;
     private static final int RECLAIM_PART = 16;
@@ -35,7 +33,7 @@ public final class ManagedMap {
     final LoadClaims claims;
     private final ResidentMemory memory;
     private final ResidentMap map;
-    private final MapTraits traits;
+    private Lifetimes lifetimes;
     /// `null` unless it is a cache.
     private final @Nullable Eviction eviction;
     /// Has the index of expiry, and of a cache all that it knows of its entries.
@@ -56,17 +54,50 @@ public final class ManagedMap {
     public ManagedMap(ResidentMemory memory, ResidentMap map) {
         this.memory = memory;
         this.map = map;
-        traits = map.root().traits();
+        MapTraits traits = map.root().traits();
+        lifetimes = new Lifetimes(traits);
         charge = traits.isCache() ? memory.payer().evictable(Purpose.CACHES, memory.name(), this::makeWay)
                 : memory.payer().charge(Purpose.EXPIRY, memory.name());
         eviction = traits.isCache() ? new Eviction(traits, charge) : null;
         expiries = new ExpiryIndex(memory, charge, this::removeExpired);
         events = new Publisher(memory, map.root());
-        claims = new LoadClaims(memory::nanos, memory.payer().charge(Purpose.BOOKKEEPING, ""));
+        claims = new LoadClaims(memory::nanos, memory.payer());
         if (traits.isCache()) {
             memory.chores().beCache(charge.usage(),
                     (address, lengthBytes, lackingBytes) -> new Evacuation(memory, map, this, address, lengthBytes, lackingBytes));
         }
+    }
+
+    MapTraits traits() {
+        return lifetimes.traits();
+    }
+
+    /// Takes a cache's settings unless it has later ones, evicts a little, and returns whether it is still above its bound.
+    boolean configure(MapTraits next) {
+        Eviction entries = Objects.requireNonNull(eviction);
+        MapTraits before = traits();
+        if (next.revision() > before.revision()) {
+            next.forEachWord((offset, word) -> memory.setWord(memory.root() + offset, word));
+            lifetimes = new Lifetimes(next);
+            entries.resize(next);
+            if (next.afterWriteNanos() != before.afterWriteNanos() || next.afterAccessNanos() != before.afterAccessNanos()) {
+                long nowNanos = memory.nanos();
+                entries.forEach((hash, entry) -> {
+                    if (!entry.isDoomed && lifetimes.shorten(entry, before, nowNanos)) {
+                        expiries.set(hash, entry.expiry);
+                    }
+                });
+            }
+        }
+        boolean isAboveBound = entries.shrink();
+        // A repeated call does no harm, so it may be declined although it has changed something.
+        evictVictims();
+        return isAboveBound;
+    }
+
+    /// See [ResidentMemory#pause].
+    void pause() {
+        memory.pause();
     }
 
     /// Gives up some of the Java heap. It runs outside the engine.
@@ -104,12 +135,40 @@ public final class ManagedMap {
 
     /// Whether a cache's entry has been read since it was written.
     boolean wasRead(long hash) {
-        Eviction.Tracked entry = Objects.requireNonNull(eviction).peek(hash);
+        Eviction.Tracked entry = tracked(hash);
         return entry != null && entry.wasRead;
     }
 
+    private Eviction.@Nullable Tracked tracked(long hash) {
+        return eviction == null ? null : eviction.peek(hash);
+    }
+
+    /// How long ago the key's entry was written.
+    long ageNanos() {
+        Eviction.Tracked entry = tracked(map.hash());
+        return entry == null ? 0 : memory.nanos() - entry.writtenNanos;
+    }
+
+    /// See [ManagedCalls#lives].
+    long lifeNanos(long hash) {
+        Eviction.Tracked entry = tracked(hash);
+        return entry == null ? -1 : entry.isDoomed ? 1 : entry.deadline == 0 ? 0 : Math.max(1, entry.deadline - memory.nanos());
+    }
+
+    /// See [ManagedCalls#DOOM]. It returns whether the key has an entry.
+    boolean doom(long nanos) {
+        Eviction.Tracked entry = tracked(map.hash());
+        claims.end(map.hash());
+        if (entry != null && !entry.isDoomed) {
+            entry.isDoomed = true;
+            expiries.set(map.hash(), Lifetimes.earlier(entry.expiry, (memory.nanos() + nanos) | 1));
+        }
+        return entry != null;
+    }
+
     private void removeExpired(long hash) {
-        boolean _ = remove(hash, Event.Type.EXPIRED);
+        Eviction.Tracked entry = tracked(hash);
+        boolean _ = remove(hash, entry != null && entry.isDoomed ? Event.Type.EVICTED : Event.Type.EXPIRED);
         map.mergeNowAndThen();
         map.trim();
     }
@@ -126,7 +185,8 @@ public final class ManagedMap {
         map.anyKey(hash);
         for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
             BlockBuffer stored = find(false);
-            boolean isExpired = stored != null && isPast(stored.expiry());
+            Eviction.Tracked entry = cause == Event.Type.EXPIRED ? tracked(hash) : null;
+            boolean isExpired = stored != null && isPast(entry != null ? entry.expiry : stored.expiry());
             if (stored == null || (cause == Event.Type.EXPIRED && !isExpired)) {
                 return false;
             }
@@ -190,8 +250,10 @@ public final class ManagedMap {
             // A cache cannot tell two keys of one hash apart, so it keeps the first.
             fits &= eviction.peek(map.hash()) == null;
         }
-        long deadline = deadlineOf(lifeNanos);
-        long expiry = expiryOf(deadline);
+        // Most writes to a map with events need no time.
+        long nowNanos = eviction != null || lifeNanos != 0 ? memory.nanos() : 0;
+        long deadline = deadlineOf(lifeNanos, nowNanos);
+        long expiry = lifetimes.expiryOf(deadline, nowNanos);
         if (expiry != 0) {
             requireRoomForExpiry();
             map.setExpiry(expiry);
@@ -204,7 +266,7 @@ public final class ManagedMap {
         }
         events.publish(isLive ? Event.Type.UPDATED : Event.Type.CREATED, isLive ? stored : null, map.made());
         if (fits) {
-            track(deadline, expiry);
+            track(nowNanos, deadline, expiry);
         } else if (stored != null) {
             noteGone(map.made(), Event.Type.EVICTED);
         } else {
@@ -221,22 +283,12 @@ public final class ManagedMap {
         }
     }
 
-    private long deadlineOf(long lifeNanos) {
+    private long deadlineOf(long lifeNanos, long nowNanos) {
         if (lifeNanos == KEEP_LIFE) {
-            Eviction.Tracked entry = eviction == null ? null : eviction.peek(map.hash());
+            Eviction.Tracked entry = tracked(map.hash());
             return entry == null ? 0 : entry.deadline;
         }
-        long nanos = lifeNanos == 0 ? traits.afterWriteNanos() : lifeNanos;
-        return nanos <= 0 ? 0 : (memory.nanos() + nanos) | 1;
-    }
-
-    /// The expiry of an entry that is used now.
-    private long expiryOf(long deadline) {
-        if (traits.afterAccessNanos() == 0) {
-            return deadline;
-        }
-        long idle = (memory.nanos() + traits.afterAccessNanos() + traits.afterAccessNanos() / SLACK_PART) | 1;
-        return deadline != 0 && deadline - idle < 0 ? deadline : idle;
+        return lifetimes.deadlineOf(lifeNanos, nowNanos);
     }
 
     /// A cache evicts for it instead.
@@ -246,11 +298,11 @@ public final class ManagedMap {
         }
     }
 
-    private void track(long deadline, long expiry) {
+    private void track(long writtenNanos, long deadline, long expiry) {
         expiries.set(map.hash(), expiry);
         if (eviction != null) {
             charge.usage().note();
-            eviction.put(map.hash(), new Eviction.Tracked(map.made().blockBytes(), deadline, expiry));
+            eviction.put(map.hash(), new Eviction.Tracked(map.made().blockBytes(), writtenNanos, deadline, expiry));
         }
     }
 
@@ -315,14 +367,14 @@ public final class ManagedMap {
         }
     }
 
-    void use(long hash) {
+    public void use(long hash) {
         if (eviction == null) {
             return;
         }
         charge.usage().note();
         Eviction.Tracked entry = eviction.use(hash);
-        if (entry != null && entry.expiry != entry.deadline && entry.expiry - memory.nanos() < traits.afterAccessNanos()) {
-            long expiry = expiryOf(entry.deadline);
+        if (entry != null && entry.expiry != entry.deadline && lifetimes.needsCopy(entry, memory.nanos())) {
+            long expiry = lifetimes.expiryOf(entry.deadline, memory.nanos());
             try {
                 // A report may have thousands of blocks copied.
                 memory.pause();
@@ -339,8 +391,13 @@ public final class ManagedMap {
 
     /// Gives the key's entry another time to live, and returns whether there is one.
     boolean retime(long lifeNanos) {
-        long deadline = deadlineOf(lifeNanos);
-        long expiry = expiryOf(deadline);
+        Eviction.Tracked entry = tracked(map.hash());
+        if (entry != null && entry.isDoomed) {
+            return true;
+        }
+        long nowNanos = memory.nanos();
+        long deadline = deadlineOf(lifeNanos, nowNanos);
+        long expiry = lifetimes.expiryOf(deadline, nowNanos);
         if (expiry != 0) {
             requireRoomForExpiry();
         }
@@ -348,7 +405,7 @@ public final class ManagedMap {
             return false;
         }
         events.publish(Event.Type.RETIMED, null, map.made());
-        track(deadline, expiry);
+        track(entry == null ? nowNanos : entry.writtenNanos, deadline, expiry);
         return true;
     }
 

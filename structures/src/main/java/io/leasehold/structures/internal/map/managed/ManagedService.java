@@ -1,21 +1,25 @@
 package io.leasehold.structures.internal.map.managed;
 
+import com.google.common.primitives.Longs;
 import io.leasehold.lease.internal.resident.Declined;
 import io.leasehold.lease.internal.resident.GrowingBuffer;
 import io.leasehold.structures.internal.handle.Service;
-import io.leasehold.structures.internal.handle.StructureCalls;
 import io.leasehold.structures.internal.map.feed.Position;
-import io.leasehold.structures.internal.map.layout.BlockBuffer;
+import io.leasehold.structures.internal.map.layout.MapTraits;
 import io.leasehold.structures.internal.map.resident.ResidentMap;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 
 /// Serves [ManagedCalls], and passes the operations of any map on to `entries`. One thread at a time uses it.
-public record ManagedService(ResidentMap map, ManagedMap managed, Service entries) implements Service {
+public record ManagedService(ResidentMap map, ManagedMap managed, Service entries, KeyService keys) implements Service {
+    public ManagedService(ResidentMap map, ManagedMap managed, Service entries) {
+        this(map, managed, entries, new KeyService(map, managed));
+    }
+
     @Override
     public void serve(ByteBuffer operations, boolean mayWrite, GrowingBuffer results) {
         byte code = operations.get();
-        if (code >= ManagedCalls.END_LOADS && !mayWrite) {
+        if (code >= ManagedCalls.END_LOADS && code != ManagedCalls.LIVES && !mayWrite) {
             throw new Declined("a query must not write");
         }
         try {
@@ -29,9 +33,15 @@ public record ManagedService(ResidentMap map, ManagedMap managed, Service entrie
                 case ManagedCalls.OBSTACLE -> Optional.ofNullable(managed.obstacle()).ifPresent(found -> results.room(1 + 2 * Long.BYTES)
                         .put((byte) (found.lacksMemory() ? 1 : 0)).putLong(found.hash()).putLong(found.fullSubtable()));
                 case ManagedCalls.COUNTS -> managed.counts().write(results);
-                case ManagedCalls.READS -> noteReads(operations.getInt(), operations.getInt(), operations);
+                case ManagedCalls.READS -> {
+                    noteReads(operations.getInt(), operations.getInt(), operations);
+                    results.room(Long.BYTES).putLong(managed.traits().afterAccessNanos());
+                }
                 case ManagedCalls.END_LOADS -> managed.claims.endAll();
-                default -> onKey(code, operations, results);
+                case ManagedCalls.ON_KEYS -> keys.serveAll(operations, results);
+                case ManagedCalls.CONFIGURE -> configure(ManagedCalls.getTraits(operations), results);
+                case ManagedCalls.LIVES -> tellLives(operations, results);
+                default -> keys.serveOne(code, operations, results);
             }
         } finally {
             map.trim();
@@ -46,71 +56,19 @@ public record ManagedService(ResidentMap map, ManagedMap managed, Service entrie
         }
     }
 
-    private void onKey(byte code, ByteBuffer request, GrowingBuffer results) {
-        long number = request.getLong();
-        int keyBytes = StructureCalls.skipBytes(request);
-        int keyAt = request.position() - keyBytes;
-        int valueBytes = StructureCalls.skipBytes(request);
-        if (code < ManagedCalls.RETIME || code > ManagedCalls.GIVE_UP || !ManagedCalls.areLengths(keyBytes, valueBytes)) {
-            throw new Declined("an operation must be of a known kind, and must have a short entry");
+    private void configure(MapTraits traits, GrowingBuffer results) {
+        if (!map.root().traits().isCache() || (traits.maximumSize() > 0) == (traits.maximumBytes() > 0)
+                || Longs.min(traits.maximumSize(), traits.maximumBytes(), traits.afterWriteNanos(), traits.afterAccessNanos()) < 0) {
+            throw new Declined("only a cache has settings, and it needs one bound");
         }
-        byte[] source = StructureCalls.arrayOf(request);
-        Runnable setKey = () -> map.key(source, keyAt, keyBytes);
-        managed.evictVictims();
-        setKey.run();
-        if (code == ManagedCalls.RETIME) {
-            respond(managed.retime(number) ? ManagedCalls.PRESENT : ManagedCalls.ABSENT, 0, results);
-        } else if (code == ManagedCalls.CLAIM) {
-            claim(number, results);
-        } else if (number == 0 || managed.claims.token(map.hash()) != number) {
-            respond(ManagedCalls.ABSENT, 0, results);
-        } else {
-            switch (code) {
-                case ManagedCalls.RENEW -> managed.claims.renew(map.hash(), number);
-                case ManagedCalls.FILL -> {
-                    map.value(source, request.position() - valueBytes, valueBytes, 0);
-                    fill(setKey);
-                }
-                case ManagedCalls.FIND_NOTHING -> {
-                    managed.claims.noteFruitless(number);
-                    managed.claims.end(map.hash());
-                }
-                default -> managed.claims.end(map.hash());
-            }
-            respond(ManagedCalls.GRANTED, number, results);
-        }
+        boolean isAboveBound = managed.configure(traits);
+        ManagedCalls.putTraits(results.room(1 + ManagedCalls.TRAITS_BYTES).put((byte) (isAboveBound ? 1 : 0)), managed.traits());
     }
 
-    private void claim(long awaited, GrowingBuffer results) {
-        BlockBuffer stored = managed.find(true);
-        if (stored != null && !managed.isPast(stored.expiry())) {
-            respond(ManagedCalls.PRESENT, 0, results);
-            stored.putValue(results.room(stored.valueBytes()));
-        } else if (managed.claims.wasFruitless(awaited)) {
-            respond(ManagedCalls.ABSENT, 0, results);
-        } else {
-            boolean isGranted = managed.claims.tryClaim(map.hash());
-            managed.loads += isGranted ? 1 : 0;
-            respond(isGranted ? ManagedCalls.GRANTED : ManagedCalls.BUSY, managed.claims.token(map.hash()), results);
+    private void tellLives(ByteBuffer hashes, GrowingBuffer results) {
+        while (hashes.remaining() >= Long.BYTES) {
+            results.room(Long.BYTES).putLong(managed.lifeNanos(hashes.getLong()));
         }
-    }
-
-    /// No write has come since the claim, so whatever the key has there has expired.
-    private void fill(Runnable setKey) {
-        for (int attempt = 0; attempt < ManagedMap.ATTEMPTS_MAX; attempt++) {
-            if (!managed.prepare()) {
-                setKey.run();
-            }
-            if (managed.tryStore(managed.find(false), false, 0)) {
-                managed.finishWrite();
-                return;
-            }
-        }
-        throw new Declined("a client keeps moving the entry");
-    }
-
-    private static void respond(byte outcome, long token, GrowingBuffer results) {
-        results.room(1 + Long.BYTES).put(outcome).putLong(token);
     }
 
     @Override

@@ -6,16 +6,23 @@ import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.Lease;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NoSuchNameException;
+import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.RemoteHeap;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.internal.names.HeapSeal;
 import io.leasehold.lease.internal.names.ReservedNames;
+import io.leasehold.structures.internal.map.layout.CacheSettings;
 import io.leasehold.structures.internal.map.layout.MapRoot;
+import io.leasehold.structures.internal.map.layout.MapTraits;
+import io.leasehold.structures.internal.retry.RetryBudget;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.IntConsumer;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
@@ -33,6 +40,7 @@ public final class Table {
     private final String local;
     private final TableImage image;
     private final AtomicLongArray words;
+    private final AtomicReference<MapTraits> traits;
 
     /// @param heap the root or a copy, from which `image` was read
     public Table(Session session, String name, RemoteHeap heap, TableImage image) {
@@ -41,6 +49,7 @@ public final class Table {
         local = localName(heap);
         this.image = image;
         words = new AtomicLongArray(image.count());
+        traits = new AtomicReference<>(image.model().traits());
         learn(image);
     }
 
@@ -59,6 +68,53 @@ public final class Table {
 
     public TableImage image() {
         return image;
+    }
+
+    /// The latest that it has seen, of the whole map.
+    public MapTraits traits() {
+        return Objects.requireNonNull(traits.get());
+    }
+
+    public MapTraits partitionTraits() {
+        return traits().dividedBy(image.count());
+    }
+
+    /// Sets what is stated of a cache in the copies whose nodes respond, and in the root. Rivals begin at the same copy, so that decides
+    /// which of them has to start over.
+    public void revise(CacheSettings stated, RetryBudget budget) {
+        boolean hasChanged = false;
+        while (!stated.applyTo(traits()).equals(traits())) {
+            if (hasChanged) {
+                budget.lostRace();
+            }
+            traits.accumulateAndGet(offerToFirstCopy(stated.applyTo(traits())), MapTraits::orLater);
+            hasChanged = true;
+        }
+        if (hasChanged) {
+            tryEach(keepers(), node -> TableImage.offer(at(node).openHeap(copyName()), traits()));
+        }
+        try {
+            RemoteHeap root = traits().revision() == image.model().traits().revision() ? null
+                    : session.successor(Duration.ZERO).openHeap(name);
+            if (root != null && localName(root).equals(local)) {
+                MapTraits _ = TableImage.offer(root, traits());
+            }
+        } catch (NodeUnavailableException | OutcomeUnknownException e) {
+            LOG.log(System.Logger.Level.DEBUG, "the next opener that states settings of '" + name + "' brings its root up to date", e);
+        }
+    }
+
+    private MapTraits offerToFirstCopy(MapTraits next) {
+        LeaseException failure = null;
+        for (int node : keepers().stream().sorted().filter(session.roster()::seemsWell).toList()) {
+            try {
+                writeTo(node);
+                return TableImage.offer(at(node).openHeap(copyName()), next);
+            } catch (NodeUnavailableException | OutcomeUnknownException e) {
+                failure = e;
+            }
+        }
+        throw failure != null ? failure : NodeUnavailableException.of("no node of cache '" + name + "' responds", null);
     }
 
     public Session session() {
@@ -80,6 +136,9 @@ public final class Table {
 
     private void learn(TableImage other) {
         IntStream.range(0, words.length()).forEach(index -> learn(other.cell(index)));
+        if (other.isPartitioned()) {
+            traits.accumulateAndGet(other.model().traits(), MapTraits::orLater);
+        }
     }
 
     private void learn(Cell cell) {
@@ -133,7 +192,7 @@ public final class Table {
     /// Gives a node a copy that has all that this client knows.
     public void writeTo(int node) {
         RemoteHeap copy = at(node).openHeap(copyName(), TableImage.BYTES);
-        image.writeCopy(copy, TableImage.read(copy), cells());
+        image.with(traits()).writeCopy(copy, TableImage.read(copy), cells());
     }
 
     /// Has a partition's node record that it has it, before this client writes there. The previous node may die before the mover does so.
@@ -141,7 +200,7 @@ public final class Table {
         if (!cell.equals(image.cell(cell.index()))) {
             try {
                 RemoteHeap copy = at(cell.node()).openHeap(copyName());
-                image.writeCopy(copy, TableImage.read(copy), cells());
+                image.with(traits()).writeCopy(copy, TableImage.read(copy), cells());
             } catch (AccessDeniedException _) {
                 // A client that may not write has nothing to lose.
             }

@@ -4,8 +4,10 @@ import com.google.common.base.Preconditions;
 import com.google.common.primitives.Ints;
 import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.Lease;
+import io.leasehold.lease.LeaseRequest;
 import io.leasehold.lease.RemoteHeap;
 import io.leasehold.structures.internal.map.layout.MapRoot;
+import io.leasehold.structures.internal.map.layout.MapTraits;
 import io.leasehold.structures.internal.type.HandleSettings;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -23,13 +25,14 @@ import java.util.stream.IntStream;
 ///  40 | 1 once the copies and the partitions' own roots have been written
 /// 256 | a Cell for each partition
 /// ```
-/// The root keeps the first cells for good. Later ones are in the copies, which change only by compare-and-swap.
+/// The root keeps the first cells for good. Later ones are in the copies, where they change only by compare-and-swap.
 public final class TableImage {
     static final int BYTES = MapRoot.HEADER_BYTES + HandleSettings.PARTITIONS_MAX * Long.BYTES;
     private static final int COUNT_WORD = 4;
     private static final int COMPLETE_WORD = 5;
     private static final int CELLS_WORD = MapRoot.HEADER_BYTES / Long.BYTES;
     private static final Duration TERM = Duration.ofSeconds(5);
+    private static final Duration WRITE_TERM = Duration.ofSeconds(2);
 
     private final long[] words;
 
@@ -43,6 +46,26 @@ public final class TableImage {
         words[COUNT_WORD] = cells.size();
         cells.forEach(cell -> words[CELLS_WORD + cell.index()] = cell.word());
         return new TableImage(words);
+    }
+
+    TableImage with(MapTraits traits) {
+        TableImage changed = new TableImage(words.clone());
+        traits.write(changed.bytes());
+        return changed;
+    }
+
+    /// Gives a root or a finished copy these traits, unless its own are as late, and returns those that it has then.
+    static MapTraits offer(RemoteHeap heap, MapTraits traits) {
+        try (Lease lease = heap.acquire(LeaseRequest.write(heap.root(), BYTES, WRITE_TERM).withPatience(TERM).autoExtended())) {
+            TableImage found = read(lease);
+            if (found.isPartitioned() && found.model().traits().revision() >= traits.revision()) {
+                return found.model().traits();
+            }
+            if (found.isPartitioned()) {
+                traits.forEachWord((offset, word) -> lease.write(offset, MemorySegment.ofArray(new long[] {word})));
+            }
+            return traits;
+        }
     }
 
     public static TableImage read(RemoteHeap heap) {

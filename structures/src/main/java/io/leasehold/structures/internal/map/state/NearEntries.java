@@ -10,6 +10,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.function.LongSupplier;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /// Entries that a handle has read, with their blocks, for a [NearCache]. Thread-safe.
@@ -26,7 +27,8 @@ public final class NearEntries {
     private final boolean isValidated;
     private final long stalenessNanos;
     private final LongSupplier clock;
-    private final ConcurrentMap<Long, Entry> entries;
+    private final long maximum;
+    private volatile ConcurrentMap<Long, Entry> entries;
     private final AtomicLongArray begun;
     private final AtomicLongArray ended;
     private volatile @Nullable Followed followed;
@@ -50,18 +52,21 @@ public final class NearEntries {
         this.clock = clock;
         isOn = !(cache instanceof NearCache.None);
         isValidated = cache instanceof NearCache.Validated;
-        long maximum = switch (cache) {
+        maximum = switch (cache) {
             case NearCache.None _ -> 0;
             case NearCache.Validated validated -> validated.maxEntries();
             case NearCache.Within within -> within.maxEntries();
         };
         stalenessNanos = cache instanceof NearCache.Within within ? within.staleness().toNanos() : 0;
-        // In the caller's thread: there is little to do, and a simulation stays repeatable.
         // A handle without a near cache does not load Caffeine, which would delay its first operation.
-        entries = isOn ? Caffeine.newBuilder().maximumSize(maximum).executor(Runnable::run).<Long, Entry>build().asMap()
-                : new ConcurrentHashMap<>();
+        entries = isOn ? newEntries() : new ConcurrentHashMap<>();
         begun = new AtomicLongArray(isOn ? STRIPES : 0);
         ended = new AtomicLongArray(isOn ? STRIPES : 0);
+    }
+
+    private ConcurrentMap<Long, Entry> newEntries() {
+        // In the caller's thread: there is little to do, and a simulation stays repeatable.
+        return Caffeine.newBuilder().maximumSize(maximum).executor(Runnable::run).<Long, Entry>build().asMap();
     }
 
     public boolean isOn() {
@@ -115,6 +120,15 @@ public final class NearEntries {
     public void invalidate(long hash) {
         beginWrite(hash);
         endWrite(hash);
+    }
+
+    /// As [#invalidate], for all keys.
+    public void clear() {
+        if (isOn) {
+            IntStream.range(0, STRIPES).forEach(begun::incrementAndGet);
+            entries = newEntries();
+            IntStream.range(0, STRIPES).forEach(ended::incrementAndGet);
+        }
     }
 
     /// To be taken before a reading of the key with `hash`.

@@ -12,6 +12,7 @@ import io.leasehold.structures.internal.map.Remapping;
 import io.leasehold.structures.internal.map.state.MapCodecs;
 import io.leasehold.structures.internal.memory.BulkChange;
 import io.leasehold.structures.internal.value.Equality;
+import io.leasehold.structures.internal.value.EvolvingCodec;
 import io.leasehold.structures.internal.value.Expected;
 import io.leasehold.structures.internal.value.Stored;
 import java.lang.foreign.MemorySegment;
@@ -22,10 +23,14 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// The operations behind a map's views, iterators and bulk methods. Thread-safe.
 ///
@@ -67,8 +72,32 @@ public final class StoredEntries<K, V> implements Iterable<MapEntry<K, V>> {
     /// Writes `value` and returns it as it is stored.
     Stored<V> set(Stored<K> key, V value) {
         Stored<V> stored = Stored.encode(codec, Objects.requireNonNull(value, "value"));
-        run("setValue", key, Change.set(codec, value, lifeNanos));
+        if (codec instanceof EvolvingCodec) {
+            store.get().run("setValue", key.value(), new Remapping<>(codec, _ -> value, () -> value, lifeNanos).at(key));
+        } else {
+            run("setValue", key, Change.set(codec, value, lifeNanos));
+        }
         return stored;
+    }
+
+    /// Replaces any value, and returns it. It has to read an evolving one first, to keep the components that another release has stored.
+    public @Nullable V replace(K key, V value) {
+        if (!(codec instanceof EvolvingCodec)) {
+            return store.get().run("replace", key, Change.replace(codec, value, lifeNanos)).previous();
+        }
+        AtomicReference<@Nullable V> previous = new AtomicReference<>();
+        return store.get().run("replace", key, new Remapping<V>(codec, old -> {
+            previous.set(old);
+            return value;
+        }, null, lifeNanos)).result() == null ? null : previous.get();
+    }
+
+    /// As [#replace(Object, Object)], for a value that matches `expected`.
+    public boolean replace(K key, V expected, V value, long life) {
+        Predicate<MemorySegment> matches = values.bytesTo(expected);
+        return codec instanceof EvolvingCodec
+                ? store.get().run("replace", key, new Remapping<>(codec, _ -> value, null, life).onlyIf(matches)).result() != null
+                : store.get().run("replace", key, Change.replace(codec, matches, value, life)).hasChanged();
     }
 
     boolean delete(Stored<K> key) {
@@ -124,7 +153,22 @@ public final class StoredEntries<K, V> implements Iterable<MapEntry<K, V>> {
 
     /// Removes the entries that `filter` accepts, except those whose value another writer changed after the scan read it.
     boolean removeIf(Predicate<? super MapEntry<K, V>> filter) {
-        return removeEach(this, entry -> filter.test(entry) && removeUnchanged(entry));
+        return removeByScan(() -> removeEach(this, entry -> filter.test(entry) && removeUnchanged(entry)));
+    }
+
+    /// A scan meets neither the keys that are being loaded, nor those that only the near cache still has.
+    private boolean removeByScan(BooleanSupplier removal) {
+        MapStore<K, V> map = store.get();
+        try {
+            map.endLoads();
+            return removal.getAsBoolean();
+        } finally {
+            map.clearNearCache();
+        }
+    }
+
+    private Iterable<MapScan.Found<K, V>> undecoded() {
+        return () -> Stream.generate(store.get().scan()).takeWhile(group -> !group.isEmpty()).flatMap(List::stream).iterator();
     }
 
     private boolean removeUnchanged(MapEntry<K, V> entry) {
@@ -133,7 +177,7 @@ public final class StoredEntries<K, V> implements Iterable<MapEntry<K, V>> {
 
     /// Removes the entries whose keys `filter` accepts, whatever their values are by then.
     boolean removeKeys(Predicate<Stored<K>> filter) {
-        return removeEach(this, entry -> filter.test(entry.storedKey()) && delete(entry.storedKey()));
+        return removeByScan(() -> removeEach(undecoded(), found -> filter.test(found.key()) && delete(found.key())));
     }
 
     /// Applies `removal` to every candidate, and returns whether it succeeded for any.
@@ -147,7 +191,7 @@ public final class StoredEntries<K, V> implements Iterable<MapEntry<K, V>> {
             Function<V, V> replacement = value -> Objects.requireNonNull(function.apply(key.value(), value), "value");
             Change<V> change = Change.replace(codec, Expected.exactly(entry.storedValue()), replacement.apply(entry.getValue()),
                     lifeNanos);
-            if (!run("replaceAll", key, change).hasChanged()) {
+            if (!run("replaceAll", key, change.writing(Stored.over(codec, change.value(), entry.storedValue().bytes()))).hasChanged()) {
                 // Another writer came first. The driver retries from the current value until the timeout.
                 Remapping<V> remapping = new Remapping<V>(codec, value -> replacement.apply(value), null, lifeNanos).at(key);
                 store.get().run("replaceAll", key.value(), remapping);
@@ -162,8 +206,11 @@ public final class StoredEntries<K, V> implements Iterable<MapEntry<K, V>> {
     }
 
     public void clear() {
-        Supplier<List<MapScan.Found<K, V>>> scan = store.get().scan();
-        BulkChange.run(bulk -> {
+        boolean _ = removeByScan(() -> deleteAll(store.get().scan()) > 0);
+    }
+
+    private long deleteAll(Supplier<List<MapScan.Found<K, V>>> scan) {
+        return BulkChange.run(bulk -> {
             for (List<MapScan.Found<K, V>> group = scan.get(); !group.isEmpty(); group = scan.get()) {
                 for (List<MapScan.Found<K, V>> some : Lists.partition(group, MapDriver.BATCH_KEYS)) {
                     MapStore.Changes<K, V> deletions = new MapStore.Changes<>("clear", false);

@@ -41,6 +41,23 @@ public final class QueueRoot {
         }
     }
 
+    /// Stores the capacity and the visibility that are stated, and returns the shape.
+    public static QueueShape change(Memory memory, String name, QueueShape.Wanted wanted, TimeLimit timeout) {
+        RetryBudget budget = timeout.budget(memory, "changing the settings of queue '" + name + "'");
+        int bytes = QueueShape.VISIBILITY_AT + Long.BYTES;
+        while (true) {
+            try (Exclusive exclusive = memory.exclusive(memory.root(), bytes, budget.remaining()); Access access = memory.access()) {
+                MemorySegment root = read(access, memory.root());
+                QueueShape next = wanted.applyTo(name, QueueShape.decode(name, root));
+                next.encode(root, 0);
+                exclusive.write(memory.root() + QueueShape.CAPACITY_AT, root.asSlice(QueueShape.CAPACITY_AT, bytes - Long.BYTES));
+                return next;
+            } catch (StaleAccess e) {
+                budget.restart(e);
+            }
+        }
+    }
+
     /// The root, whose other bytes were read after the format word: if that is set they are complete.
     private static MemorySegment read(Access access, long root) {
         access.next();

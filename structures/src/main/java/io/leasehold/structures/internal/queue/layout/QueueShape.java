@@ -10,12 +10,13 @@ import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 
 /// What all sessions of one queue agree on, as the first bytes of its root say.
 ///
 /// The root, in lines of 64 bytes, so that words that different sides change are not neighbours:
 /// ```
-///   0  format:64 | capacity:32 | slots:32 | delivery:64 | visibility:64 (ns)    written once, `format` last
+///   0  format:64 | capacity:32 | slots:32 | delivery:64 | visibility:64 (ns)    `format` last; capacity and visibility may change
 ///  64  first     the oldest segment that is not recycled
 /// 128  head      where elements are taken
 /// 192  tail      where elements are put
@@ -31,7 +32,7 @@ public record QueueShape(int capacity, int slots, DeliveryMode delivery, long vi
     /// Format 5, to which a queue is upgraded before it gets an element over 1 MiB.
     public static final long UPGRADED_FORMAT = FORMAT + 1;
     public static final int FORMAT_AT = 0;
-    static final int CAPACITY_AT = 8;
+    public static final int CAPACITY_AT = 8;
     static final int SLOTS_AT = 12;
     static final int DELIVERY_AT = 16;
     static final int VISIBILITY_AT = 24;
@@ -124,24 +125,39 @@ public record QueueShape(int capacity, int slots, DeliveryMode delivery, long vi
         return (int) crc.getValue();
     }
 
-    /// Refuses to go on if the caller expects something else than the queue is.
-    ///
-    /// @throws IllegalArgumentException naming both values
-    public void requireSame(String queue, QueueShape expected) {
-        requireCodec(queue, expected.codec);
-        require(queue, "capacity", bound(capacity), bound(expected.capacity));
-        require(queue, "slotsPerSegment", slots, expected.slots);
-        require(queue, "delivery", delivery, expected.delivery);
-        require(queue, "visibility in ns", visibilityNanos, expected.visibilityNanos);
+    /// The capacity in the word of the root that holds it.
+    public static int capacityIn(long word) {
+        return (int) (ByteOrder.nativeOrder().equals(ByteOrder.LITTLE_ENDIAN) ? word : word >>> Integer.SIZE);
     }
 
-    /// As [#requireSame], for the codec alone.
+    /// What an opener states of a queue; 0 and `null` stand for what it does not.
+    public record Wanted(int capacity, int slots, @Nullable DeliveryMode delivery, long visibilityNanos) {
+        public static final Wanted NOTHING = new Wanted(0, 0, null, 0);
+
+        /// Options are unbounded unless they say otherwise, so that states no bound.
+        public static Wanted of(QueueOptions options) {
+            return new Wanted(options.capacity() == QueueOptions.UNBOUNDED ? 0 : options.capacity(), options.slotsPerSegment(),
+                    options.delivery(), options.delivery() == DeliveryMode.ACKNOWLEDGED ? options.visibility().toNanos() : 0);
+        }
+
+        public boolean mayChange() {
+            return capacity != 0 || visibilityNanos != 0;
+        }
+
+        /// Returns `stored` with the capacity and the visibility that are stated.
+        ///
+        /// @throws IllegalArgumentException if it differs in what cannot change
+        public QueueShape applyTo(String queue, QueueShape stored) {
+            require(queue, "slotsPerSegment", stored.slots, slots == 0 ? stored.slots : slots);
+            require(queue, "delivery", stored.delivery, delivery == null ? stored.delivery : delivery);
+            return new QueueShape(capacity == 0 ? stored.capacity : capacity, stored.slots, stored.delivery,
+                    visibilityNanos == 0 ? stored.visibilityNanos : visibilityNanos, stored.codec);
+        }
+    }
+
+    /// Throws [IllegalArgumentException] unless the queue has this codec.
     public void requireCodec(String queue, String expected) {
         require(queue, "codec", codec, expected);
-    }
-
-    private static Object bound(int capacity) {
-        return capacity == QueueOptions.UNBOUNDED ? "unbounded" : capacity;
     }
 
     private static void require(String queue, String what, Object stored, Object asked) {

@@ -11,6 +11,9 @@ import java.util.function.Function;
 
 /// Reads what an [Encoder] has written. Each method throws [IllegalArgumentException] if the bytes do not fit. Not thread-safe.
 public final class Decoder {
+    /// How the message of [#unknown] ends in all releases.
+    public static final String OF_LATER_RELEASE = "is unknown; is it from a later release?";
+
     private final ByteBuffer buffer;
 
     private Decoder(ByteBuffer buffer) {
@@ -31,7 +34,7 @@ public final class Decoder {
 
     /// The failure for a code that a later release may have added.
     public static IllegalArgumentException unknown(String what, int code) {
-        return new IllegalArgumentException(what + " " + code + " is unknown; is it from a later release?");
+        return new IllegalArgumentException(what + " " + code + " " + OF_LATER_RELEASE);
     }
 
     private ByteBuffer require(int bytes) {

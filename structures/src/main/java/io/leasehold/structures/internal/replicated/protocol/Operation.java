@@ -29,6 +29,7 @@ public sealed interface Operation {
         return switch (this) {
             case Find _, Count _, Read _, Browse _, BrowseAll _ -> true;
             case Edits(List<Edit> edits) -> edits.stream().allMatch(edit -> edit.action() == Edit.Action.KEEP);
+            case Configure configure -> configure.equals(Configure.NOTHING);
             default -> false;
         };
     }
@@ -149,6 +150,12 @@ public sealed interface Operation {
     record Renew(long receipt, long id) implements Operation {
     }
 
+    /// Changes a structure's settings as [Spec#with] says; 0 leaves one as it is: `Data`, the [Spec] afterwards. Its group keeps that, and
+    /// the catalogue the one that it was created with. A member of 0.3.0 cannot apply it.
+    record Configure(long capacity, long visibilityMicros, int maxDeliveries) implements Operation {
+        public static final Configure NOTHING = new Configure(0, 0, 0);
+    }
+
     /// A change of an object. The object keeps the answer, and not its group.
     sealed interface OnObject extends Operation {
     }
@@ -200,6 +207,7 @@ public sealed interface Operation {
             case 30 -> new BrowseAll(in.i64(), in.i32());
             case 31 -> new Invoke(in.bytes());
             case 48 -> new Load(in.i64(), in.bytes());
+            case 49 -> new Configure(in.i64(), in.i64(), in.i32());
             default -> throw Decoder.unknown("operation", code);
         };
     }
@@ -243,6 +251,7 @@ public sealed interface Operation {
             case Acknowledge acknowledge -> out.u8(27).i64(acknowledge.receipt).list(acknowledge.ids, Encoder::i64);
             case Release release -> out.u8(28).i64(release.receipt).i64(release.id);
             case Load load -> out.u8(48).i64(load.offset).bytes(load.bytes);
+            case Configure change -> out.u8(49).i64(change.capacity).i64(change.visibilityMicros).i32(change.maxDeliveries);
             case Invoke invoke -> out.u8(31).bytes(invoke.operation);
             case Renew renew -> out.u8(29).i64(renew.receipt).i64(renew.id);
         }

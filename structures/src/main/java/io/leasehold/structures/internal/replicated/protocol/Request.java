@@ -15,6 +15,9 @@ public record Request(long cluster, int group, Body body, Premise premise) {
     private static final int WITH_PREMISE = 2;
     /// How a node of 0.3.0 or earlier refuses a request with a premise.
     public static final Answer PREMISE_UNKNOWN = new Answer.Invalid("replication protocol 2 is unknown; is it from a later release?");
+    /// How a leader refuses an operation that a member of 0.3.0 could not apply.
+    public static final Answer NOT_UPGRADED =
+            new Answer.Invalid("a member runs 0.3.0, or has not responded yet; upgrade all members first");
 
     public Request(long cluster, int group, Body body) {
         this(cluster, group, body, Premise.NONE);

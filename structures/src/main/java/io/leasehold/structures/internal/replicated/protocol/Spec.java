@@ -12,7 +12,8 @@ import java.util.stream.Stream;
 /// What a replicated structure is, apart from where it lies.
 ///
 /// @param codecs the names of a map's two codecs or of a queue's one, or the [#signature] of an object's type
-/// @param capacity the elements that may wait in a queue, the bytes of a counter or of memory, or 0 or [#WITH_EVENTS] for a map
+/// @param capacity the elements that may wait in a queue, the bytes of a counter or of memory, 0 or [#WITH_EVENTS] for a map, or 0 or
+///        the digest of an evolving record's shape if it [is keyed][#isKeyed]
 /// @param visibilityMicros how long a queue's claim lasts; 0 unless its delivery is acknowledged
 public record Spec(Kind kind, String name, List<String> codecs, long capacity, long visibilityMicros) {
     /// The name of a replica's heap has 255 bytes at most, and includes the structure's.
@@ -82,7 +83,7 @@ public record Spec(Kind kind, String name, List<String> codecs, long capacity, l
 
     /// The signature of an object's type.
     public List<String> type() {
-        if (kind == Kind.OBJECT && !isWorkQueue() && codecs.get(1).equals(KEYED_OPERATIONS)) {
+        if (isKeyed()) {
             return List.of(codecs.getFirst(), KEYED_OPERATIONS, SORTED_MAP_TYPE.getLast());
         }
         return kind == Kind.SORTED_MAP ? SORTED_MAP_TYPE : isWorkQueue() ? WORK_QUEUE_TYPE : codecs;
@@ -92,6 +93,30 @@ public record Spec(Kind kind, String name, List<String> codecs, long capacity, l
     /// its jobs' codec, and by its limit of deliveries as a decimal number.
     public boolean isWorkQueue() {
         return kind == Kind.OBJECT && codecs.getFirst().equals(WORK_QUEUE_TYPE.getFirst());
+    }
+
+    /// Whether it is a priority queue or a graph.
+    public boolean isKeyed() {
+        return kind == Kind.OBJECT && !isWorkQueue() && codecs.get(1).equals(KEYED_OPERATIONS);
+    }
+
+    /// Whether it has settings that its group may have changed.
+    public boolean isConfigurable() {
+        return kind == Kind.QUEUE || isWorkQueue() || isKeyed();
+    }
+
+    /// The same with other settings. A work queue with the capacity [Long#MAX_VALUE] is unbounded, and a digest is set only once.
+    ///
+    /// @throws IllegalArgumentException if it has no such setting, or one is out of range
+    public Spec with(Operation.Configure change) {
+        Preconditions.checkArgument(isConfigurable() && (change.visibilityMicros() == 0 || visibilityMicros != 0)
+                && (change.maxDeliveries() == 0 || (isWorkQueue() && change.maxDeliveries() > 0))
+                && (kind != Kind.QUEUE || change.capacity() <= Integer.MAX_VALUE), "'%s' cannot have these settings", name);
+        boolean keepsCapacity = change.capacity() == 0 || change.capacity() == capacity || (isKeyed() && capacity != 0);
+        return new Spec(kind, name,
+                change.maxDeliveries() == 0 ? codecs : List.of(codecs.get(0), codecs.get(1), String.valueOf(change.maxDeliveries())),
+                keepsCapacity ? capacity : isWorkQueue() && change.capacity() == Long.MAX_VALUE ? 0 : change.capacity(),
+                change.visibilityMicros() == 0 ? visibilityMicros : change.visibilityMicros());
     }
 
     public static Spec decode(Decoder in) {

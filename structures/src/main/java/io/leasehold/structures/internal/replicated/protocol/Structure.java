@@ -6,6 +6,10 @@ import java.util.List;
 ///
 /// @param places one for each partition
 public record Structure(Spec spec, int replicas, List<Place> places) {
+    public Structure with(Spec changed) {
+        return new Structure(changed, replicas, places);
+    }
+
     public static Structure decode(Decoder in) {
         return new Structure(Spec.decode(in), in.i32(), in.list(Place::decode));
     }
