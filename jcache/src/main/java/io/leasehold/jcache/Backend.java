@@ -31,12 +31,15 @@ final class Backend<K, V> implements AutoCloseable {
     private final @Nullable CacheLoader<K, V> loader;
     private final @Nullable CacheWriter<K, V> writer;
     private final boolean isReadThrough;
+    private final Consumer<Set<K>> beforeChange;
     /// Bulk loads share it. They may run in the background, where the program cannot keep them from a loader that is closed.
     private final ReadWriteLock loading = new ReentrantReadWriteLock();
     private volatile boolean isClosed;
 
+    /// @param beforeChange gets the keys that the writer is about to change, and keeps it from that by throwing
     @SuppressWarnings("unchecked") // A writer only consumes keys and values.
-    Backend(CompleteConfiguration<K, V> configuration) {
+    Backend(CompleteConfiguration<K, V> configuration, Consumer<Set<K>> beforeChange) {
+        this.beforeChange = beforeChange;
         loader = configuration.getCacheLoaderFactory() == null ? null : configuration.getCacheLoaderFactory().create();
         writer = configuration.getCacheWriterFactory() == null || !configuration.isWriteThrough() ? null
                 : (CacheWriter<K, V>) configuration.getCacheWriterFactory().create();
@@ -79,11 +82,11 @@ final class Backend<K, V> implements AutoCloseable {
     }
 
     void write(K key, V value) {
-        tell(to -> to.write(new CacheEntry<>(key, value)));
+        tell(Set.of(key), to -> to.write(new CacheEntry<>(key, value)));
     }
 
     void delete(K key) {
-        tell(to -> to.delete(key));
+        tell(Set.of(key), to -> to.delete(key));
     }
 
     /// Passes the keys that were written to `then`, also if it throws for the others.
@@ -104,7 +107,7 @@ final class Backend<K, V> implements AutoCloseable {
             return;
         }
         try {
-            tell(change);
+            tell(keys, change);
         } catch (CacheWriterException e) {
             then.accept(Sets.difference(keys, new HashSet<>(left)));
             throw e;
@@ -112,11 +115,13 @@ final class Backend<K, V> implements AutoCloseable {
         then.accept(keys);
     }
 
-    private void tell(Consumer<CacheWriter<K, V>> change) {
+    private void tell(Set<K> keys, Consumer<CacheWriter<K, V>> change) {
+        if (writer == null) {
+            return;
+        }
+        beforeChange.accept(keys);
         try {
-            if (writer != null) {
-                change.accept(writer);
-            }
+            change.accept(writer);
         } catch (Exception e) {
             throw e instanceof CacheWriterException typed ? typed : new CacheWriterException(e);
         }

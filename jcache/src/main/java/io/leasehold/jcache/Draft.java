@@ -1,7 +1,13 @@
 package io.leasehold.jcache;
 
+import com.google.common.base.Suppliers;
+import io.leasehold.structures.RemoteCache;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import javax.cache.processor.MutableEntry;
 import org.jspecify.annotations.Nullable;
 
@@ -10,7 +16,9 @@ final class Draft<K, V> implements MutableEntry<K, V> {
     private enum Intent { NONE, ACCESS, LOAD, SET, REMOVE }
 
     private final K key;
+    private final byte[] encodedKey;
     private final byte @Nullable [] stored;
+    private final Supplier<Optional<V>> previous;
     private final Encoding<V> values;
     private final Backend<K, V> backend;
     private Intent intent = Intent.NONE;
@@ -19,10 +27,16 @@ final class Draft<K, V> implements MutableEntry<K, V> {
     private boolean isKnown;
     /// Whether the backend may have the key although the cache does not, and has to hear of its removal.
     private boolean mustDelete;
+    /// Whether the new value stands on its own, and takes nothing over from the stored one.
+    private boolean isWhole;
 
-    Draft(K key, byte @Nullable [] stored, Encoding<V> values, Backend<K, V> backend) {
+    /// @param decoder returns `null` for what it cannot decode
+    Draft(K key, byte[] encodedKey, byte @Nullable [] stored, Function<byte[], @Nullable V> decoder, Encoding<V> values,
+            Backend<K, V> backend) {
         this.key = key;
+        this.encodedKey = encodedKey;
         this.stored = stored;
+        previous = Suppliers.memoize(() -> Optional.ofNullable(stored == null ? null : decoder.apply(stored)));
         this.values = values;
         this.backend = backend;
     }
@@ -37,9 +51,9 @@ final class Draft<K, V> implements MutableEntry<K, V> {
         return isKnown ? value != null : stored != null;
     }
 
-    /// The stored value. This neither loads it nor counts as an access.
+    /// The stored value, if it can be decoded. This neither loads it nor counts as an access.
     @Nullable V previous() {
-        return stored == null ? null : values.decode(stored);
+        return previous.get().orElse(null);
     }
 
     /// Compares as a [io.leasehold.structures.RemoteHashMap] does: by `equals`, or by the encoding.
@@ -67,6 +81,11 @@ final class Draft<K, V> implements MutableEntry<K, V> {
         intent = Intent.SET;
     }
 
+    void put(V next) {
+        setValue(next);
+        isWhole = true;
+    }
+
     boolean setIf(boolean condition, V next) {
         if (condition) {
             setValue(next);
@@ -81,36 +100,54 @@ final class Draft<K, V> implements MutableEntry<K, V> {
         intent = mustDelete ? Intent.REMOVE : Intent.NONE;
         value = null;
         isKnown = true;
+        isWhole = true;
     }
 
     /// Returns false, and has changed nothing, if the entry is no longer as it was read.
-    boolean tryCommit(Entries entries, byte[] encodedKey) {
+    boolean tryCommit(Entries entries) {
         return switch (intent) {
             case NONE -> true;
             case ACCESS -> {
                 entries.noteAccess(encodedKey, Objects.requireNonNull(stored));
                 yield true;
             }
-            case LOAD -> entries.trySet(encodedKey, null, values.encode(Objects.requireNonNull(value)), false);
-            case SET -> trySet(entries, encodedKey, Objects.requireNonNull(value));
-            case REMOVE -> tryRemove(entries, encodedKey);
+            case LOAD -> {
+                byte[] loaded = values.encode(Objects.requireNonNull(value));
+                yield !RemoteCache.takes(encodedKey.length, loaded.length) || entries.trySet(encodedKey, null, loaded, false, true);
+            }
+            case SET -> trySet(entries, Objects.requireNonNull(value));
+            case REMOVE -> tryRemove(entries);
         };
     }
 
-    private boolean trySet(Entries entries, byte[] encodedKey, V next) {
-        byte[] encoded = values.encode(next);
+    private boolean trySet(Entries entries, V next) {
+        byte[] known = values.encode(encodedKey, next);
+        byte[] encoded = stored == null || isWhole || previous() == null ? known : values.keepUnknown(encodedKey, stored, known);
         if (!backend.isWriteThrough()) {
-            return entries.trySet(encodedKey, stored, encoded, true);
+            return entries.trySet(encodedKey, stored, encoded, true, true);
         }
         // A writer's work cannot be taken back. The key is locked, so the entry can only have expired or been evicted.
         backend.write(key, next);
-        entries.set(encodedKey, encoded, true);
+        if (Arrays.equals(encoded, known)) {
+            entries.set(encodedKey, encoded, true);
+        } else {
+            // Only the backend knows whether it has kept the components that this release lacks.
+            entries.drop(List.of(encodedKey));
+        }
         return true;
     }
 
-    private boolean tryRemove(Entries entries, byte[] encodedKey) {
+    private boolean tryRemove(Entries entries) {
         backend.delete(key);
-        return stored == null || entries.tryRemove(encodedKey, stored) || backend.isWriteThrough();
+        if (backend.isWriteThrough()) {
+            boolean _ = entries.remove(encodedKey);
+        } else if (stored != null) {
+            return entries.tryRemove(encodedKey, stored);
+        } else {
+            // A load that is under way must not store its value.
+            entries.expectChange(List.of(encodedKey));
+        }
+        return true;
     }
 
     @Override

@@ -3,9 +3,7 @@ package io.leasehold.jcache;
 import io.leasehold.structures.MapOptions;
 import io.leasehold.structures.RemoteCache;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collection;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Supplier;
@@ -23,6 +21,8 @@ final class Entries implements AutoCloseable {
     /// An eternal entry is subject only to the settings of the cache.
     private static final Duration OWN = Duration.ZERO;
     private static final Duration EXPIRED = Duration.ofMillis(-1);
+    /// The standard wants an entry to outlast a writer's refusal.
+    private static final Duration CHANGE_WAIT = Duration.ofSeconds(3);
 
     private final RemoteCache<byte[], byte[]> remote;
     private final ExpiryPolicy policy;
@@ -99,13 +99,19 @@ final class Entries implements AutoCloseable {
 
     /// As [#set], but returns false unless the key has the value `expected`, or none if that is `null`.
     boolean trySet(byte[] key, byte @Nullable [] expected, byte[] value, boolean isPut) {
+        return trySet(key, expected, value, isPut, false);
+    }
+
+    /// @param mayVanish whether a key that is absent before and afterwards counts as set
+    boolean trySet(byte[] key, byte @Nullable [] expected, byte[] value, boolean isPut, boolean mayVanish) {
         Duration life = expected == null || isUniform ? forCreation() : ask(policy::getExpiryForUpdate);
         if (EXPIRED.equals(life)) {
             return expected == null || remote.asMap().remove(key, expected);
         }
         boolean isSet;
         if (expected == null) {
-            isSet = remote.asMap().putIfAbsent(key, value, Objects.requireNonNull(life)) == null;
+            // A removal since a processor began keeps its value out, as if that had been evicted at once.
+            isSet = remote.insert(key, value, Objects.requireNonNull(life)) || (mayVanish && !remote.asMap().containsKey(key));
         } else {
             isSet = life == null ? remote.replaceKeepingExpiry(key, expected, value) : remote.asMap().replace(key, expected, value, life);
         }
@@ -113,38 +119,42 @@ final class Entries implements AutoCloseable {
         return isSet;
     }
 
-    /// Loads a missing key in one process at a time, and returns its value.
-    byte @Nullable [] load(byte[] key, Supplier<byte @Nullable []> loader) {
-        List<byte @Nullable []> loaded = new ArrayList<>();
-        // The caller that this one has waited for may have been a processor that stored nothing, which says nothing about the backend.
-        while (loaded.isEmpty()) {
-            byte[] found = getOrLoad(key, () -> {
-                byte[] value = loader.get();
-                loaded.add(value);
-                if (value == null || policy instanceof EternalExpiryPolicy) {
-                    return value;
-                }
-                trySet(key, null, value, false);
-                return null;
-            });
-            if (found != null) {
-                return found;
-            }
-        }
-        return loaded.getFirst();
+    /// In the loader of `key`, returns whether the cache is there to take the value.
+    boolean isLoadClaimed(byte[] key) {
+        return remote.expireLoadAfter(key, OWN);
+    }
+
+    /// In the loader of `key`, gives the value that it has found the time of a new entry.
+    void noteLoaded(byte[] key) {
+        boolean _ = remote.expireLoadAfter(key, forCreation());
     }
 
     /// Returns the key's value, or `null` after it has run `ifAbsent` or waited for a caller of any process that has.
+    @SuppressWarnings("NullAway") // It overlooks that a loader may return null when the values are arrays.
     byte @Nullable [] getOrRun(byte[] key, Runnable ifAbsent) {
-        return getOrLoad(key, () -> {
+        byte[] stored = remote.get(key);
+        return stored != null ? stored : remote.get(key, _ -> {
+            // Neither its result nor its failure says anything to other callers.
+            boolean _ = remote.expireLoadAfter(key, EXPIRED);
             ifAbsent.run();
             return null;
         });
     }
 
-    @SuppressWarnings("NullAway") // It overlooks that a loader may return null when the values are arrays.
-    private byte @Nullable [] getOrLoad(byte[] key, Supplier<byte @Nullable []> loader) {
-        return remote.get(key, _ -> loader.get());
+    /// Ends the loads of these keys, and has the node evict their entries unless they are written soon. It comes before the writer, because
+    /// this process may die after that.
+    void expectChange(Collection<byte[]> keys) {
+        remote.evictUnlessWritten(keys, CHANGE_WAIT);
+    }
+
+    /// Removes entries that may be outdated. The statistics leave that out.
+    void drop(Collection<byte[]> keys) {
+        long _ = remote.asMap().removeAll(keys);
+    }
+
+    /// As [#drop], unless the key has another value by now.
+    void drop(byte[] key, byte[] expected) {
+        boolean _ = remote.asMap().remove(key, expected);
     }
 
     boolean remove(byte[] key) {

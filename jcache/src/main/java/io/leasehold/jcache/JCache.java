@@ -4,7 +4,6 @@ import com.google.common.base.Functions;
 import com.google.common.base.Preconditions;
 import com.google.common.collect.Iterators;
 import com.google.common.collect.Maps;
-import com.google.common.collect.Sets;
 import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.structures.RemoteCache;
 import java.util.Collection;
@@ -54,6 +53,7 @@ final class JCache<K, V> implements Cache<K, V> {
     private final Entries entries;
     private final Backend<K, V> backend;
     private final Listeners<K, V> listeners;
+    private final Lookups<K, V> lookups;
     private final AtomicBoolean isClosed = new AtomicBoolean();
 
     /// Creates a cache; [#start()] must follow.
@@ -69,8 +69,9 @@ final class JCache<K, V> implements Cache<K, V> {
         statistics = new Statistics(attempts.clock(), () -> Conventions.call(remote::stats).evictions());
         management = new Management<>(manager.getURI(), remote.name(), configuration, statistics);
         entries = new Entries(remote, configuration.getExpiryPolicyFactory().create(), statistics, attempts);
-        backend = new Backend<>(configuration);
+        backend = new Backend<>(configuration, changed -> entries.expectChange(keys.encodeAll(changed).values()));
         listeners = new Listeners<>(this, remote, keys, values);
+        lookups = new Lookups<>(remote, values, entries, backend, listeners, locks, statistics);
     }
 
     void start() {
@@ -113,56 +114,12 @@ final class JCache<K, V> implements Cache<K, V> {
 
     @Override
     public @Nullable V get(K key) {
-        byte[] encoded = begin(key);
-        byte[] stored = Conventions.call(() -> statistics.gets.timing(() -> remote.get(encoded)));
-        noteRead(encoded, stored);
-        if (stored == null && backend.isReadThrough()) {
-            stored = changing(List.of(encoded), () -> entries.load(encoded, () -> {
-                V loaded = backend.readThrough(key);
-                return loaded == null ? null : values.encode(loaded);
-            }));
-        }
-        return stored == null ? null : values.decode(stored);
-    }
-
-    private void noteRead(byte[] key, byte @Nullable [] stored) {
-        statistics.noteRead(stored != null);
-        if (stored != null) {
-            Conventions.run(() -> entries.noteAccess(key, stored));
-        }
+        return Conventions.<@Nullable V>call(() -> lookups.get(key, begin(key)));
     }
 
     @Override
     public Map<K, V> getAll(Set<? extends K> wanted) {
-        Map<K, byte[]> encoded = beginAll(wanted);
-        Map<K, byte[]> stored = statistics.gets.timing(() -> readAll(encoded));
-        encoded.forEach((key, bytes) -> noteRead(bytes, stored.get(key)));
-        Map<K, V> found = new HashMap<>(Maps.transformValues(stored, values::decode));
-        if (backend.isReadThrough()) {
-            found.putAll(load(Sets.difference(encoded.keySet(), stored.keySet()), false));
-        }
-        return found;
-    }
-
-    private Map<K, byte[]> readAll(Map<K, byte[]> encoded) {
-        Function<byte[], byte @Nullable []> stored = Conventions.call(() -> remote.asMap().getAll(encoded.values()))::get;
-        Map<K, byte[]> found = new HashMap<>();
-        encoded.forEach((key, bytes) -> found.computeIfAbsent(key, _ -> stored.apply(bytes)));
-        return found;
-    }
-
-    private Map<K, V> load(Set<K> wanted, boolean replaces) {
-        return changing(keys.encodeAll(wanted).values(), () -> {
-            Map<K, V> loaded = backend.loadAll(wanted);
-            loaded.forEach((key, value) -> {
-                if (replaces) {
-                    entries.set(keys.encode(key), values.encode(value), false);
-                } else {
-                    entries.trySet(keys.encode(key), null, values.encode(value), false);
-                }
-            });
-            return loaded;
-        });
+        return Conventions.call(() -> lookups.getAll(beginAll(wanted)));
     }
 
     @Override
@@ -170,7 +127,7 @@ final class JCache<K, V> implements Cache<K, V> {
         Map<K, byte[]> encoded = beginAll(wanted);
         Threads.virtual("leasehold-jcache-load").start(() -> {
             try {
-                load(replaces ? encoded.keySet() : Sets.difference(encoded.keySet(), readAll(encoded).keySet()), replaces);
+                Conventions.run(() -> lookups.loadAll(encoded, replaces));
             } catch (RuntimeException | Error e) {
                 if (completion == null) {
                     LOG.log(System.Logger.Level.WARNING, "cannot load keys of the " + remote, e);
@@ -193,11 +150,23 @@ final class JCache<K, V> implements Cache<K, V> {
     @Override
     public void put(K key, V value) {
         byte[] encoded = begin(key);
-        byte[] bytes = values.encode(value);
+        byte[] bytes = encodeOrDrop(List.of(encoded), () -> values.encode(encoded, value));
         write(statistics.puts, List.of(encoded), () -> {
             backend.write(key, value);
             entries.set(encoded, bytes, true);
         });
+    }
+
+    /// A program without a writer puts what it has already stored elsewhere, so a value that cannot be cached outdates the old one too.
+    private <R> R encodeOrDrop(Collection<byte[]> changed, Supplier<R> encoder) {
+        try {
+            return encoder.get();
+        } catch (CacheException e) {
+            if (!backend.isWriteThrough()) {
+                Conventions.run(() -> entries.drop(changed));
+            }
+            throw e;
+        }
     }
 
     @Override
@@ -205,7 +174,8 @@ final class JCache<K, V> implements Cache<K, V> {
         checkOpen();
         Map<K, V> all = new LinkedHashMap<>(map);
         Map<K, byte[]> encoded = keys.encodeAll(all.keySet());
-        Map<K, byte[]> bytes = Map.copyOf(Maps.transformValues(all, values::encode));
+        Map<K, byte[]> bytes = encodeOrDrop(encoded.values(),
+                () -> Map.copyOf(Maps.transformEntries(all, (key, value) -> values.encode(Functions.forMap(encoded).apply(key), value))));
         write(statistics.puts, encoded.values(), () -> backend.writeAll(all,
                 written -> entries.putAll(written.stream().collect(Collectors.toMap(Functions.forMap(encoded), Functions.forMap(bytes))))));
     }
@@ -235,6 +205,7 @@ final class JCache<K, V> implements Cache<K, V> {
     @Override
     public void removeAll() {
         checkOpen();
+        Conventions.run(remote::endLoads);
         Conventions.run(() -> Iterators.partition(remote.asMap().keySet().iterator(), REMOVAL_KEYS).forEachRemaining(some -> {
             if (backend.isWriteThrough()) {
                 deleteAll(Maps.uniqueIndex(some, keys::decode));
@@ -265,13 +236,14 @@ final class JCache<K, V> implements Cache<K, V> {
 
         /// Returns the result of the attempt that has committed.
         ///
-        /// @param takesTurns whether callers that find no entry wait for each other, which pays if the operation is slow
-        R run(boolean takesTurns) {
+        /// @param isProcessor whether the operation is the program's, which may be slow and takes an entry to have a value
+        R run(boolean isProcessor) {
+            boolean takesTurns = isProcessor && !backend.isWriteThrough();
             return changing(List.of(encoded), () -> {
                 attempts.until(() -> {
-                    byte[] stored = takesTurns ? entries.getOrRun(encoded, () -> attempt(null)) : remote.get(encoded);
+                    byte[] stored = takesTurns ? entries.getOrRun(encoded, () -> attempt(null, true)) : remote.get(encoded);
                     if (stored != null || !takesTurns) {
-                        attempt(stored);
+                        attempt(stored, isProcessor);
                     }
                     return outcome != null;
                 });
@@ -279,10 +251,14 @@ final class JCache<K, V> implements Cache<K, V> {
             });
         }
 
-        private void attempt(byte @Nullable [] stored) {
-            Draft<K, V> draft = new Draft<>(key, stored, values, backend);
+        private void attempt(byte @Nullable [] stored, boolean needsValue) {
+            Draft<K, V> draft = new Draft<>(key, encoded, stored, lookups::tryDecode, values, backend);
+            if (needsValue && stored != null && draft.previous() == null) {
+                entries.drop(encoded, stored);
+                return;
+            }
             R result = operation.apply(draft);
-            if (draft.tryCommit(entries, encoded)) {
+            if (draft.tryCommit(entries)) {
                 statistics.noteRead(stored != null);
                 outcome = () -> result;
             }
@@ -298,7 +274,7 @@ final class JCache<K, V> implements Cache<K, V> {
     @Override
     public @Nullable V getAndPut(K key, V value) {
         return update(statistics.puts, key, draft -> {
-            draft.setValue(value);
+            draft.put(value);
             return draft.previous();
         }, value);
     }
@@ -396,7 +372,7 @@ final class JCache<K, V> implements Cache<K, V> {
             public Cache.Entry<K, V> next() {
                 Map.Entry<byte[], byte[]> entry = Conventions.call(stored::next);
                 last = entry.getKey();
-                noteRead(entry.getKey(), entry.getValue());
+                Conventions.run(() -> lookups.noteRead(entry.getKey(), entry.getValue()));
                 return new CacheEntry<>(keys.decode(entry.getKey()), values.decode(entry.getValue()));
             }
 

@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -70,6 +71,11 @@ final class Listeners<K, V> implements AutoCloseable {
 
     /// Runs a change of `changed`, and returns when the synchronous listeners have heard of it.
     <R extends @Nullable Object> R announcing(Collection<byte[]> changed, Supplier<R> change) {
+        return announcing(changed, change, () -> true);
+    }
+
+    /// @param mayHaveChanged is asked afterwards
+    <R extends @Nullable Object> R announcing(Collection<byte[]> changed, Supplier<R> change, BooleanSupplier mayHaveChanged) {
         if (registrations.isEmpty() || DELIVERING.isBound()) {
             return change.get();
         }
@@ -77,6 +83,9 @@ final class Listeners<K, V> implements AutoCloseable {
         writes.add(write);
         try {
             R result = change.get();
+            if (!mayHaveChanged.getAsBoolean()) {
+                return result;
+            }
             try {
                 catchUp(registration -> registration.isSynchronous);
             } catch (LeaseException e) {

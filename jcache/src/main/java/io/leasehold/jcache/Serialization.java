@@ -10,14 +10,17 @@ import java.io.ObjectInputFilter;
 import java.io.ObjectInputStream;
 import java.io.ObjectOutputStream;
 import java.io.ObjectStreamClass;
+import java.io.ObjectStreamField;
 import java.io.OutputStream;
 import java.io.Serializable;
 import java.nio.ByteBuffer;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -60,10 +63,20 @@ final class Serialization {
         return bytes.toByteArray();
     }
 
-    Object read(ByteBuffer from) {
-        byte[] bytes = new byte[from.remaining()];
-        from.get(bytes);
-        try (Input in = new Input(bytes)) {
+    Object read(byte[] bytes) {
+        return read(bytes, (_, _) -> { });
+    }
+
+    /// Whether the stream has a field that this release's class lacks.
+    boolean hasUnknownFields(byte[] bytes) {
+        Set<String> unknown = new HashSet<>();
+        Object _ = read(bytes, (stored, type) -> Stream.of(stored.getFields()).map(ObjectStreamField::getName)
+                .filter(name -> ObjectStreamClass.lookupAny(type).getField(name) == null).forEach(unknown::add));
+        return !unknown.isEmpty();
+    }
+
+    private Object read(byte[] bytes, BiConsumer<ObjectStreamClass, Class<?>> onClass) {
+        try (Input in = new Input(bytes, onClass)) {
             return in.readObject();
         } catch (IOException | ClassNotFoundException e) {
             throw new IllegalArgumentException(e.toString(), e);
@@ -119,19 +132,30 @@ final class Serialization {
     }
 
     private final class Input extends ObjectInputStream {
-        Input(byte[] bytes) throws IOException {
+        private final BiConsumer<ObjectStreamClass, Class<?>> onClass;
+        /// For all arrays together. The stream allocates each before it reads the elements, so nested ones could all claim the same bytes.
+        private long slotsLeft;
+
+        Input(byte[] bytes, BiConsumer<ObjectStreamClass, Class<?>> onClass) throws IOException {
             super(new ByteArrayInputStream(bytes));
-            ObjectInputFilter limits = info -> info.depth() > DEPTH_MAX || info.arrayLength() > (long) SLOTS_PER_BYTE * bytes.length
-                    ? ObjectInputFilter.Status.REJECTED : ObjectInputFilter.Status.UNDECIDED;
+            this.onClass = onClass;
+            slotsLeft = (long) SLOTS_PER_BYTE * bytes.length;
             // The JVM's own filter stays in force.
-            setObjectInputFilter(ObjectInputFilter.merge(limits, getObjectInputFilter()));
+            setObjectInputFilter(ObjectInputFilter.merge(this::limit, getObjectInputFilter()));
+        }
+
+        private ObjectInputFilter.Status limit(ObjectInputFilter.FilterInfo info) {
+            slotsLeft -= Math.max(0, info.arrayLength());
+            return info.depth() > DEPTH_MAX || slotsLeft < 0 ? ObjectInputFilter.Status.REJECTED : ObjectInputFilter.Status.UNDECIDED;
         }
 
         /// A filter would see the class only after it was loaded.
         @Override
         protected Class<?> resolveClass(ObjectStreamClass description) {
             check(description.getName());
-            return classes.loadTrusted(description.getName());
+            Class<?> type = classes.loadTrusted(description.getName());
+            onClass.accept(description, type);
+            return type;
         }
 
         @Override

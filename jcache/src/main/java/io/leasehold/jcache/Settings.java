@@ -140,9 +140,17 @@ final class Settings {
         String bound = scopeOf(cache, "maximum-size").isEmpty() ? scopeOf(cache, "maximum-bytes") : scopeOf(cache, "maximum-size");
         apply(bound + "maximum-size", text -> builder.maximumSize(Long.parseLong(text)));
         apply(bound + "maximum-bytes", text -> builder.maximumBytes(Long.parseLong(text)));
-        applyTime(cache, "expire-after-write", builder::expireAfterWrite);
-        applyTime(cache, "expire-after-access", builder::expireAfterAccess);
+        applyExpiry(cache, "expire-after-write", builder::expireAfterWrite, builder::neverExpireAfterWrite);
+        applyExpiry(cache, "expire-after-access", builder::expireAfterAccess, builder::neverExpireAfterAccess);
         return builder.timeout(timeout(cache));
+    }
+
+    private <T> void applyExpiry(String cache, String key, Function<Duration, T> after, Runnable never) {
+        if ("never".equals(values.get(scopeOf(cache, key) + key))) {
+            never.run();
+        } else {
+            applyTime(cache, key, after);
+        }
     }
 
     Duration timeout(String cache) {

@@ -40,8 +40,16 @@ final class Statistics implements CacheStatisticsMXBean {
             return result;
         }
 
+        /// Runs a part of what [#timing] runs, whose time does not count.
+        <R> R leavingOut(Supplier<R> part) {
+            long start = clock.getAsLong();
+            R result = part.get();
+            nanos.add(isEnabled ? start - clock.getAsLong() : 0);
+            return result;
+        }
+
         private float averageMicros() {
-            return ratio(nanos.sum(), count.sum()) / 1000;
+            return ratio(Math.max(0, nanos.sum()), count.sum()) / 1000;
         }
     }
 

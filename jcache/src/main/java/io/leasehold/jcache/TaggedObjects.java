@@ -64,7 +64,7 @@ final class TaggedObjects {
     static @Nullable Codec<?> recordCodec(Class<?> type, boolean isKey) {
         Class<? extends Record> record = type.asSubclass(Record.class);
         try {
-            return isKey ? Codec.ofRecord(record) : Codec.ofEvolvingRecord(record);
+            return isKey ? Codec.ofRecord(record) : Codec.ofOrderedRecord(record);
         } catch (IllegalArgumentException e) {
             if (Serializable.class.isAssignableFrom(type)) {
                 return null;
@@ -151,14 +151,56 @@ final class TaggedObjects {
             case SCALAR -> Objects.requireNonNull(SCALARS_BY_NAME.get(nextText(in)), "its type is unknown")
                     .decode(MemorySegment.ofBuffer(next(in)));
             case ENUM -> constant(classes.load(nextText(in)), nextText(in));
-            case RECORD -> readRecord(classes.load(nextText(in)), in);
+            case RECORD -> codecOf(classes.load(nextText(in)), in).decode(MemorySegment.ofBuffer(next(in)));
             case LIST -> readAll(in, depth);
             case SET -> new LinkedHashSet<>(readAll(in, depth));
             case MAP -> mapOf(readAll(in, depth));
-            case SERIALIZED -> serialization.read(next(in));
+            case SERIALIZED -> serialization.read(bytesOf(next(in)));
             case SPRING_KEY -> SpringTypes.key(classes, readAll(in, depth));
             case SPRING_NULL -> SpringTypes.nullValue(classes);
             default -> throw new IllegalArgumentException("the tag " + tag + " is unknown");
+        };
+    }
+
+    /// Returns `next` with the components that another release has stored in a record.
+    ///
+    /// @throws IllegalArgumentException if that release has stored any in a collection or in a serialized object
+    byte[] keepUnknown(byte[] stored, byte[] next) {
+        ByteBuffer before = ByteBuffer.wrap(stored);
+        ByteBuffer after = ByteBuffer.wrap(next);
+        if (before.get() != after.get()) {
+            return next;
+        }
+        if (stored[0] != RECORD) {
+            Preconditions.checkArgument(!hasUnknown(before.rewind()), "another release has stored fields in the entry that this one lacks,"
+                    + " and would lose. Leave it to that release, or replace the value by put");
+            return next;
+        }
+        String type = nextText(before);
+        if (!type.equals(nextText(after))) {
+            return next;
+        }
+        Codec<?> codec = codecOf(classes.load(type), before);
+        return join(RECORD, text(type), bytesOf(next(after)), Codec.keepUnknown(codec, bytesOf(next(before)), bytesOf(next(after))));
+    }
+
+    private boolean hasUnknown(ByteBuffer in) {
+        return switch (in.get()) {
+            case RECORD -> {
+                Codec<?> codec = codecOf(classes.load(nextText(in)), in);
+                byte[] bytes = bytesOf(next(in));
+                byte[] known = encode(codec, codec.decode(MemorySegment.ofArray(bytes)));
+                yield !Arrays.equals(Codec.keepUnknown(codec, bytes, known), known);
+            }
+            case LIST, SET, MAP -> {
+                boolean has = false;
+                while (!has && in.hasRemaining()) {
+                    has = hasUnknown(next(in));
+                }
+                yield has;
+            }
+            case SERIALIZED -> serialization.hasUnknownFields(bytesOf(next(in)));
+            default -> false;
         };
     }
 
@@ -168,12 +210,12 @@ final class TaggedObjects {
                 .orElseThrow(() -> new IllegalArgumentException(type.getName() + " has no constant " + name));
     }
 
-    private Object readRecord(Class<?> type, ByteBuffer in) {
+    private Codec<?> codecOf(Class<?> type, ByteBuffer in) {
         Codec<?> codec = recordCodec(type, isKey);
         if (codec == null || !codec.name().equals(nextText(in))) {
             throw new IllegalArgumentException(type.getName() + " was stored with other components");
         }
-        return codec.decode(MemorySegment.ofBuffer(next(in)));
+        return codec;
     }
 
     private List<@Nullable Object> readAll(ByteBuffer in, int depth) {
@@ -198,6 +240,12 @@ final class TaggedObjects {
         ByteBuffer part = in.slice(in.position(), length);
         in.position(in.position() + length);
         return part;
+    }
+
+    private static byte[] bytesOf(ByteBuffer part) {
+        byte[] bytes = new byte[part.remaining()];
+        part.get(bytes);
+        return bytes;
     }
 
     private static String nextText(ByteBuffer in) {

@@ -1,5 +1,6 @@
 package io.leasehold.jcache;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
@@ -83,6 +84,30 @@ final class EncodingTest {
             assertThatThrownBy(() -> strict.decode(bytes)).isInstanceOf(CacheException.class).hasMessageContaining("is not listed");
         }
         assertThat(loaded).filteredOn(name -> !name.startsWith("java.lang.")).containsOnly(Pair.class.getName());
+    }
+
+    @Test
+    void nestedArraysShareOneBoundOnWhatTheyAllocate() {
+        Object nested = new byte[1000];
+        for (int depth = 0; depth < 50; depth++) {
+            nested = new Object[] {nested, null, null};
+        }
+        Encoding<Object> values = encoding(false, OURS);
+        String bytes = HexFormat.of().formatHex(values.encode(nested));
+        // Each array claims 4,096 elements, which is less than the bound for one.
+        byte[] forged = HexFormat.of().parseHex(bytes.replace("007e000000000003", "007e000000001000"));
+        assertThat(values.decode(HexFormat.of().parseHex(bytes))).isInstanceOf(Object[].class);
+        assertThatThrownBy(() -> values.decode(forged)).hasMessageContaining("REJECTED");
+    }
+
+    @Test
+    void aSerializedObjectWithAFieldOfAnotherReleaseIsNotChanged() {
+        Encoding<Object> values = encoding(false, OURS);
+        byte[] own = values.encode(List.of(new Pair(1, 2)));
+        byte[] foreign = new String(own, ISO_8859_1).replace("second", "secund").getBytes(ISO_8859_1);
+        assertThat(values.keepUnknown(new byte[1], own, own)).isEqualTo(own);
+        assertThatThrownBy(() -> values.keepUnknown(new byte[1], foreign, own)).isInstanceOf(CacheException.class)
+                .hasMessageContaining("would lose");
     }
 
     @Test

@@ -180,7 +180,7 @@ final class ProviderTest {
                 answer.acquireUninterruptibly();
                 return 1L;
             }
-        }));
+        }), _ -> { });
         Thread.startVirtualThread(() -> backend.loadAll(Set.of("a")));
         Await.until(PATIENCE, "the load has begun", answer::hasQueuedThreads);
         Thread closer = Thread.startVirtualThread(backend::close);
@@ -230,14 +230,14 @@ final class ProviderTest {
     }
 
     @Test
-    void whatCannotBeDecodedCanBeReplacedAndRemoved() {
+    void whatCannotBeDecodedIsAMiss_andCanBeReplacedAndRemoved() {
         Cache<Object, Object> cache = here.createCache("foreign", new MutableConfiguration<>());
         cache.put("a", 1);
         Codec<byte[]> raw = Codec.raw(TaggedObjects.CODEC_NAME);
         RemoteCache<byte[], byte[]> remote = there.unwrap(Leasehold.class).cache("foreign", raw, raw).open();
         remote.asMap().replaceAll((_, _) -> new byte[] {99});
         remote.put(new byte[] {99}, new byte[] {99});
-        assertThatThrownBy(() -> cache.get("a")).isInstanceOf(CacheException.class).hasMessageContaining("cannot decode");
+        assertThat(cache.get("a")).isNull();
         assertThat(cache.replace("a", 2)).isTrue();
         cache.removeAll();
         assertThat(cache).isEmpty();
