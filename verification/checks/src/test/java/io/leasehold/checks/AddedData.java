@@ -14,6 +14,7 @@ import io.leasehold.structures.RemotePriorityQueue;
 import io.leasehold.structures.RemoteWorkQueue;
 import io.leasehold.structures.Subscription;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -86,7 +87,12 @@ final class AddedData {
         evolving.put(round, Profile.of(round));
         addJobs(work, round);
         inFlight.add("held " + round);
-        assertThat(inFlight.receive(1024, TIMEOUT)).extracting(Job::value).contains("held " + round);
+        // Those of earlier rounds may have timed out, and then come one at a time.
+        List<String> held = new ArrayList<>();
+        for (int batch = 0; batch <= round && !held.contains("held " + round); batch++) {
+            inFlight.receive(1024, TIMEOUT).forEach(job -> held.add(job.value()));
+        }
+        assertThat(held).contains("held " + round);
         ranking.insert("player " + round, round);
         ranking.raise("player " + round, 10);
         ranking.insert("removed", 0);

@@ -140,7 +140,7 @@ final class CrossVersionTest {
             assertThat(cache.asMap().computeIfAbsent(3, _ -> 3)).isEqualTo(3);
             assertThat(cache.asMap()).hasSize(3);
             cache.evictUnlessWritten(List.of(1), Duration.ofMillis(1));
-            Await.until(DurableData.TIMEOUT, "the entry is gone", () -> cache.get(1) == null);
+            assertThat(cache.get(1)).as("that node cannot do it, and a writer of JCache goes on").isOne();
             assertThatIllegalArgumentException().isThrownBy(client.cache("cache", Codec.INT, Codec.INT).maximumSize(20)::open)
                     .withMessageContaining("0.3.0");
 

@@ -127,14 +127,15 @@ public final class Loads<K, V> {
         RetryBudget budget = MapRoot.limitOf(calls.store().options()).budget(calls.pacing, "computeIfAbsent of '" + calls.name + "'");
         for (;; budget.lostRace()) {
             List<@Nullable V> own = new ArrayList<>();
-            V value = calls.store().get(key);
-            value = value != null ? value : loadOfOne(true, _ -> {
+            Function<K, @Nullable V> inserting = _ -> {
                 V made = function.apply(key);
                 if (made == null || insert(key, made, 0)) {
                     own.add(made);
                 }
                 return null;
-            }).run(List.of(key)).getFirst();
+            };
+            V value = calls.store().get(key);
+            value = value != null ? value : loadOfOne(true, inserting).run(List.of(key)).getFirst();
             if (value != null || !own.isEmpty()) {
                 return value != null ? value : own.getFirst();
             }

@@ -167,8 +167,8 @@ public final class StoredEntries<K, V> implements Iterable<MapEntry<K, V>> {
         }
     }
 
-    private Iterable<MapScan.Found<K, V>> undecoded() {
-        return () -> Stream.generate(store.get().scan()).takeWhile(group -> !group.isEmpty()).flatMap(List::stream).iterator();
+    private Iterator<MapScan.Found<K, V>> undecoded() {
+        return Stream.generate(store.get().scan()).takeWhile(group -> !group.isEmpty()).flatMap(List::stream).iterator();
     }
 
     private boolean removeUnchanged(MapEntry<K, V> entry) {
@@ -177,7 +177,7 @@ public final class StoredEntries<K, V> implements Iterable<MapEntry<K, V>> {
 
     /// Removes the entries whose keys `filter` accepts, whatever their values are by then.
     boolean removeKeys(Predicate<Stored<K>> filter) {
-        return removeByScan(() -> removeEach(undecoded(), found -> filter.test(found.key()) && delete(found.key())));
+        return removeByScan(() -> removeEach(this::undecoded, found -> filter.test(found.key()) && delete(found.key())));
     }
 
     /// Applies `removal` to every candidate, and returns whether it succeeded for any.
