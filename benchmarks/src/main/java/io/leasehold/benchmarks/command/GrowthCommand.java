@@ -16,7 +16,6 @@ import io.leasehold.rdma.Link;
 import io.leasehold.structures.Leasehold;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
-import java.lang.management.MemoryMXBean;
 import java.lang.ref.Reference;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,7 +32,10 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntToLongFunction;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
+import javax.management.JMException;
+import javax.management.ObjectName;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -51,6 +53,7 @@ public final class GrowthCommand implements Callable<Integer> {
     private static final int LOADERS = 128;
     /// With one, a replicated operation would only show the disk's sync.
     private static final int THREADS = 16;
+    private static final Pattern LIVE_CLASS = Pattern.compile("(?m)^ *\\d+: +\\d+ +(\\d+) +(?!.*jdk\\.internal\\.vm\\.Filler)\\S");
 
     @Option(names = "--items", paramLabel = "N", description = "how many the smaller map has (default: ${DEFAULT-VALUE})",
             defaultValue = "40000")
@@ -130,10 +133,17 @@ public final class GrowthCommand implements Callable<Integer> {
         return new Filled(node, subject, count, usedBytes(node) - beforeBytes);
     }
 
+    /// The heap's own figure includes megabytes of garbage that a full collection finds not worth moving, so this adds up the objects.
     private static long usedBytes(MemoryNode node) {
-        MemoryMXBean heap = ManagementFactory.getMemoryMXBean();
-        heap.gc();
-        return node.report().memory().usedBytes() + heap.getHeapMemoryUsage().getUsed();
+        try {
+            String histogram = (String) ManagementFactory.getPlatformMBeanServer().invoke(
+                    new ObjectName("com.sun.management:type=DiagnosticCommand"), "gcClassHistogram", new Object[] {new String[0]},
+                    new String[] {String[].class.getName()});
+            return node.report().memory().usedBytes() + LIVE_CLASS.matcher(histogram).results()
+                    .mapToLong(row -> Long.parseLong(row.group(1))).sum();
+        } catch (JMException e) {
+            throw new IllegalStateException("this JVM has no histogram of its objects", e);
+        }
     }
 
     private double timeRatio(Filled small, Filled large) {
