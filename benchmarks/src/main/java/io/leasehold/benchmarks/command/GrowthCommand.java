@@ -64,7 +64,7 @@ public final class GrowthCommand implements Callable<Integer> {
     private int turns;
 
     @Option(names = "--turn-millis", paramLabel = "N", description = "the length of a turn (default: ${DEFAULT-VALUE})",
-            defaultValue = "300")
+            defaultValue = "1000")
     private int turnMillis;
 
     @Option(names = "--kinds", split = ",", paramLabel = "NAME", description = "the rows to measure (default: all)")
