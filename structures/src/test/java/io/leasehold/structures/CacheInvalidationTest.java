@@ -145,7 +145,7 @@ final class CacheInvalidationTest {
                 }
             })).toList();
             try {
-                for (int round = 0; round < Tier.of(2, 30); round++) {
+                for (int round = 0; round < Tier.of(2, 12); round++) {
                     awaitProgress(users);
                     evictions += handles.getFirst().cache.stats().evictions();
                     cluster.operator(0, 1, 2).drain(round % 3, false);

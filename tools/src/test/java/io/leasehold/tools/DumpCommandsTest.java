@@ -31,7 +31,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Comparator;
@@ -246,11 +245,9 @@ final class DumpCommandsTest {
         Path file = directory.resolve("full");
         shell.ok("dump", file);
         try (Leasehold other = Leasehold.builder().embedded(NodeOptions.ofMemory(16 << 20)).connect()) {
-            List<Integer> taken = new ArrayList<>();
-            Progress consuming = new Progress(_ -> taken.add(other.queue("q", Codec.INT).open().remove()), () -> 0);
-            new Restorer(other, InstantSource.system(), consuming, Optional.empty(), false).read(file);
-            assertThat(taken).containsExactly(1);
-            assertThat(List.copyOf(other.queue("q", Codec.INT).open())).containsExactly(2, 3);
+            new Restorer(other, InstantSource.system(), new Progress(_ -> { }, () -> 0), Optional.empty(), false).read(file);
+            assertThat(List.copyOf(other.queue("q", Codec.INT).open())).containsExactly(1, 2, 3);
+            assertThat(other.describe("q").orElseThrow().capacity()).isEqualTo(2);
         }
     }
 
