@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.AccessRight;
+import io.leasehold.lease.LeaseConflictException;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.replication.disk.GroupFiles;
@@ -164,6 +165,21 @@ final class ExportTest {
             BackupClient backups = Backups.of(guest, TestCluster.LONG);
             Structure object = backups.create(new Spec(Spec.Kind.OBJECT, "ledger", Spec.signature(new Ledger()), 0, 0), 1, 0);
             assertThatThrownBy(() -> backups.load(object, 0, new byte[128])).isInstanceOf(AccessDeniedException.class);
+        }
+    }
+
+    @Test
+    void anObjectThatIsBeingRestoredHasItsCallersTryAgain() {
+        try (TestCluster cluster = new TestCluster(root, 1)) {
+            Leasehold client = cluster.connect();
+            client.graph("model", Codec.INT).replicas(1).open();
+            BackupClient backups = Backups.of(client, TestCluster.LONG);
+            Spec spec = new Spec(Spec.Kind.OBJECT, "graph", backups.find(List.of("model")).getFirst().spec().codecs(), 0, 0);
+            backups.load(backups.create(spec, 1, 0), 0, new byte[1]);
+
+            var graph = client.graph("graph", Codec.INT).open();
+            assertThatThrownBy(graph::edgeCount).isInstanceOf(LeaseConflictException.class);
+            assertThatThrownBy(() -> graph.addEdge(1, 2)).isInstanceOf(LeaseConflictException.class).hasMessageContaining("restore");
         }
     }
 

@@ -37,7 +37,6 @@ import org.jspecify.annotations.Nullable;
 /// it keeps its own answers, and takes none of an entry's room.
 public final class HeldObject extends Held {
     private static final System.Logger LOG = System.getLogger(HeldObject.class.getName());
-    private static final String UNFINISHED = "its restore from a dump has not finished";
     /// So many commands run before the object looks at their answers and its room again. Those of a user's type need more to run in
     /// parallel. These belong to the format of a log.
     private static final int LIBRARY_SLICE = 8;
@@ -151,7 +150,7 @@ public final class HeldObject extends Held {
                 Answer answer = kept.instead(command);
                 if (answer == null) {
                     answer = command.operation() instanceof Operation.Load load ? take(load, running, now)
-                            : new Answer.Failed(false, UNFINISHED);
+                            : Answer.Failed.UNFINISHED;
                     kept.keep(command, answer, now.timeMicros);
                 }
                 return answer;
@@ -286,7 +285,7 @@ public final class HeldObject extends Held {
     /// Runs a query. The caller must know that this replica is up to date.
     public CompletableFuture<Answer> query(byte[] operation) {
         if (!loaded.isEmpty()) {
-            return CompletableFuture.completedFuture(new Answer.Failed(false, UNFINISHED));
+            return CompletableFuture.completedFuture(Answer.Failed.UNFINISHED);
         }
         Instance<?, ?, ?> running = instance;
         return running == null ? CompletableFuture.completedFuture(new Answer.Unsure()) : running.query(operation);
@@ -345,7 +344,7 @@ public final class HeldObject extends Held {
     @Override
     Image export(long timeMicros) {
         if (!loaded.isEmpty()) {
-            return failing(UNFINISHED);
+            return failing(Answer.Failed.UNFINISHED.detail());
         }
         return charged(Optional.ofNullable(instance).flatMap(Instance::export)
                 .<Image>map(pieces -> records -> pieces.forEach(piece -> records.accept(ExportWriter.piece(piece))))

@@ -2,6 +2,7 @@ package io.leasehold.structures.internal.replicated;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.lease.CapacityException;
+import io.leasehold.lease.LeaseConflictException;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.NodeUnavailableException;
@@ -236,6 +237,8 @@ public final class ClusterClient {
             case Answer.Full _ -> throw CapacityException.of(deadline.what() + ": replicated structures may fill half of a node's memory,"
                     + " and a node that holds this one has reached that, or has no room on its Java heap, or the principal is at its"
                     + " quota; remove data, or start the nodes with more --memory or -Xmx");
+            case Answer.Failed failed when failed.equals(Answer.Failed.UNFINISHED) ->
+                throw LeaseConflictException.of(deadline.what() + " had no effect: " + failed.detail() + "; try again", null);
             case Answer.Failed(boolean mayHaveChanged, String detail) -> throw new ObjectOperationException(deadline.what(), detail,
                     mayHaveChanged ? LeaseException.Effect.UNKNOWN : LeaseException.Effect.NONE);
             default -> expected.cast(answer);

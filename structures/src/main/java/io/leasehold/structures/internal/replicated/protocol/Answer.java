@@ -49,6 +49,8 @@ public sealed interface Answer {
     record Failed(boolean mayHaveChanged, String detail) implements Answer {
         /// The first byte of its encoding.
         public static final int CODE = 8;
+        /// What an object answers until its whole snapshot has arrived. No code of its type has run.
+        public static final Failed UNFINISHED = new Failed(false, "its restore from a dump has not finished");
     }
 
     /// The leader cannot run the object, and another replica may be able to.
