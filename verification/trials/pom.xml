@@ -12,7 +12,7 @@
 
   <artifactId>leasehold-trials</artifactId>
   <name>Leasehold trials</name>
-  <description>Programs that try to break a cluster of real processes; never shipped. Run: bin/leasehold torture or soak</description>
+  <description>Programs that try to break a cluster of real processes; never shipped. Run: bin/leasehold rehearse, torture or soak</description>
 
   <properties>
     <lincheck.version>3.7</lincheck.version>
@@ -30,6 +30,12 @@
     <dependency>
       <groupId>io.leasehold</groupId>
       <artifactId>leasehold-replication</artifactId>
+      <scope>runtime</scope>
+    </dependency>
+    <!-- The commands, for the rehearsal's operator. -->
+    <dependency>
+      <groupId>io.leasehold</groupId>
+      <artifactId>leasehold-tools</artifactId>
       <scope>runtime</scope>
     </dependency>
     <!-- Sends the log of Ratis to the JDK's. -->

@@ -1,0 +1,61 @@
+package io.leasehold.trials.rehearsal;
+
+import io.leasehold.lease.LeaseException;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// One write, and what its caller has learnt of it. Thread-safe.
+final class Change {
+    final Span span = new Span();
+    /// The user that has made it.
+    final int author;
+    private volatile boolean isRefused;
+
+    Change(int author) {
+        this.author = author;
+    }
+
+    boolean mayHaveHappened() {
+        return !isRefused;
+    }
+
+    boolean isAcknowledged() {
+        return span.end() != Span.NEVER;
+    }
+
+    void refuse() {
+        isRefused = true;
+    }
+
+    /// Runs the write. It stays in doubt if that throws, unless the exception says that it has had no effect.
+    <R extends @Nullable Object> R run(Supplier<R> write, Predicate<R> hasHappened) {
+        R result;
+        try {
+            result = write.get();
+        } catch (RuntimeException e) {
+            RuntimeException cause = Subject.unwrap(e);
+            isRefused = cause instanceof LeaseException failure ? failure.effect() == LeaseException.Effect.NONE
+                    : cause instanceof IllegalArgumentException;
+            throw cause;
+        }
+        if (hasHappened.test(result)) {
+            span.finish();
+        } else {
+            refuse();
+        }
+        return result;
+    }
+
+    void run(Runnable write) {
+        boolean _ = run(() -> {
+            write.run();
+            return true;
+        }, _ -> true);
+    }
+
+    @Override
+    public String toString() {
+        return "user " + author + ", " + span + (isRefused ? ", without effect" : "");
+    }
+}

@@ -1,0 +1,29 @@
+package io.leasehold.trials.rehearsal;
+
+import com.google.common.base.Ascii;
+
+/// The kinds of structure that a seed draws from.
+enum Kind {
+    MAP, CACHE, QUEUE, WORK_QUEUE, COUNTER, LOCK, SORTED_MAP, PRIORITY_QUEUE, GRAPH, OBJECT, MEMORY, REPLICATED_ARENA;
+
+    boolean needsReplicas() {
+        return compareTo(SORTED_MAP) >= 0;
+    }
+
+    Subject<?> create(Subject.Setting setting) {
+        return switch (this) {
+            case MAP, CACHE, SORTED_MAP -> new MapSubject(setting, this);
+            case QUEUE -> new QueueSubject(setting);
+            case WORK_QUEUE -> new JobSubject(setting);
+            case COUNTER -> new CounterSubject(setting);
+            case LOCK -> new LockSubject(setting);
+            case PRIORITY_QUEUE, GRAPH, OBJECT, MEMORY, REPLICATED_ARENA -> new CellSubject(setting, this);
+        };
+    }
+
+    /// As [StructureInfo#type] has it.
+    @Override
+    public String toString() {
+        return Ascii.toLowerCase(name()).replace('_', '-');
+    }
+}

@@ -1,0 +1,240 @@
+package io.leasehold.trials.rehearsal;
+
+import com.google.common.collect.Maps;
+import com.google.common.collect.Sets;
+import io.leasehold.lease.LeaseException;
+import io.leasehold.structures.MapBatch;
+import io.leasehold.structures.MapEvent;
+import io.leasehold.structures.RemoteCache;
+import io.leasehold.structures.RemoteHashMap;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentMap;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/// One user's handle of a [MapSubject], and its calls. For one thread.
+final class MapUse<V> implements AutoCloseable {
+    /// The last keys may have a time to live that ends during the run.
+    private static final int LASTING_KEYS = MapSubject.KEYS - 2;
+
+    private final MapSubject subject;
+    private final Subject.User user;
+    private final Releases<V> release;
+    private final long lagNanos;
+    private final ConcurrentMap<Integer, V> map;
+    private final @Nullable RemoteCache<Integer, V> cache;
+    private final Runnable closer;
+    private final RandomGenerator random;
+    /// What the events since the last gap have left at each key.
+    private final Map<Integer, Long> heard = new ConcurrentHashMap<>();
+    private boolean isListening;
+
+    MapUse(MapSubject subject, Subject.User user, Releases<V> release, Duration lag, ConcurrentMap<Integer, V> map,
+            @Nullable RemoteCache<Integer, V> cache, Runnable closer) {
+        this.subject = subject;
+        this.user = user;
+        this.release = release;
+        this.map = map;
+        this.cache = cache;
+        this.closer = closer;
+        lagNanos = lag.toNanos();
+        random = user.random();
+    }
+
+    void use() {
+        int key = random.nextInt(user.chance(2) ? 3 : MapSubject.KEYS);
+        int draw = random.nextInt(100);
+        if (draw < 30) {
+            read(key, () -> map.get(key));
+        } else if (draw < 55) {
+            change(key);
+        } else if (draw < 58) {
+            inBulk(key);
+        } else if (cache != null && draw < 80) {
+            load(cache, key);
+        } else if (map instanceof RemoteHashMap<Integer, V> hashed) {
+            useHashed(hashed, key);
+        } else {
+            change(key);
+        }
+    }
+
+    private long versionOf(int key, @Nullable V value) {
+        return subject.versionOf(key, value == null ? null : release.textOf(value));
+    }
+
+    private V value(int key, long version, @Nullable V previous) {
+        return release.of(subject.text(key, version, random), previous);
+    }
+
+    private void check(int key, @Nullable V value, long begin, @Nullable Change own) {
+        if (value != null || (cache == null && key < LASTING_KEYS)) {
+            subject.register.check(key, versionOf(key, value),
+                    new Register.Read(user.number(), begin, Span.now(), own == null ? lagNanos : 0, own));
+        }
+    }
+
+    private @Nullable V read(int key, Supplier<@Nullable V> call) {
+        long begin = Span.now();
+        V value = call.get();
+        check(key, value, begin, null);
+        return value;
+    }
+
+    private Change write(int key, long version) {
+        return subject.register.write(user.number(), Map.of(key, version));
+    }
+
+    /// Runs a write that returns the previous value.
+    private void swap(int key, long version, Supplier<@Nullable V> call, Predicate<@Nullable V> hasHappened) {
+        Change change = write(key, version);
+        check(key, change.<@Nullable V>run(call, hasHappened), change.span.begin, change);
+    }
+
+    private void change(int key) {
+        long version = Subject.nextVersion();
+        V fresh = value(key, version, null);
+        switch (random.nextInt(9)) {
+            case 0, 1 -> swap(key, version, () -> map.put(key, fresh), _ -> true);
+            case 2 -> swap(key, version, () -> map.putIfAbsent(key, fresh), Objects::isNull);
+            case 3 -> swap(key, version, () -> map.replace(key, fresh), Objects::nonNull);
+            case 4 -> swap(key, Register.ABSENT, () -> map.remove(key), _ -> true);
+            case 5 -> write(key, version).run(() -> map.compute(key, (_, previous) -> release.of(release.textOf(fresh), previous)));
+            case 6 -> write(key, Register.ABSENT).run(() -> map.compute(key, (_, _) -> null));
+            case 7 -> write(key, Register.ABSENT).run(() -> map.keySet().remove(key));
+            default -> Optional.ofNullable(read(key, () -> map.get(key))).ifPresent(seen -> {
+                Change change = write(key, version);
+                if (change.run(() -> map.replace(key, seen, value(key, version, seen)), isSet -> isSet)) {
+                    check(key, seen, change.span.begin, change);
+                }
+            });
+        }
+    }
+
+    private Map<Integer, Long> versions(Collection<Integer> keys, LongSupplier version) {
+        return Maps.toMap(keys, _ -> version.getAsLong());
+    }
+
+    private List<Integer> keysFrom(int key) {
+        return IntStream.range(key, Math.min(key + 4, MapSubject.KEYS)).boxed().toList();
+    }
+
+    private void inBulk(int key) {
+        List<Integer> some = keysFrom(key);
+        switch (random.nextInt(6)) {
+            case 0 -> subject.register.write(user.number(), versions(IntStream.range(0, MapSubject.KEYS).boxed().toList(), () -> 0))
+                    .run(user.chance(2) ? map::clear : map.values()::clear);
+            case 1 -> subject.register.write(user.number(), versions(some, () -> 0)).run(() -> map.keySet().removeIf(some::contains));
+            case 2, 3 -> {
+                Map<Integer, Long> all = versions(some, Subject::nextVersion);
+                Map<Integer, V> values = Map.copyOf(Maps.transformEntries(all, (one, version) -> value(one, version, null)));
+                subject.register.write(user.number(), all).run(() -> map.putAll(values));
+            }
+            default -> scan();
+        }
+    }
+
+    void scan() {
+        long begin = Span.now();
+        Map<Integer, V> all = new HashMap<>();
+        // A slow iterator is still open when the operator acts.
+        long pauseNanos = user.chance(10) ? random.nextLong(150_000_000) : 0;
+        map.forEach((key, value) -> {
+            all.put(key, value);
+            LockSupport.parkNanos(pauseNanos);
+        });
+        Sets.union(all.keySet(), Set.copyOf(IntStream.range(0, MapSubject.KEYS).boxed().toList()))
+                .forEach(key -> check(key, all.get(key), begin, null));
+    }
+
+    private void useHashed(RemoteHashMap<Integer, V> hashed, int key) {
+        if (subject.hasEvents && !isListening && user.number() % 2 == 0) {
+            Object _ = hashed.listen(this::hear, heard::clear);
+            isListening = true;
+        }
+        long version = Subject.nextVersion();
+        long begin = Span.now();
+        switch (random.nextInt(10)) {
+            case 0 -> read(key, () -> hashed.async().get(key).join());
+            case 1 -> swap(key, version, () -> hashed.async().put(key, value(key, version, null)).join(), _ -> true);
+            case 2, 3 -> write(key, version).run(() -> hashed.set(key, value(key, version, null),
+                    key < LASTING_KEYS ? Duration.ofHours(1) : Duration.ofMillis(random.nextInt(1, 300))));
+            case 4 -> subject.register.write(user.number(), versions(keysFrom(key), () -> 0)).run(() -> hashed.removeAll(keysFrom(key)));
+            case 5 -> {
+                if (subject.hasEvents && subject.replicas == 0 && user.chance(20)) {
+                    Subject.expectRefusal(() -> hashed.put(key, release.of(subject.text(key, version, Subject.TOO_LONG), null)));
+                }
+            }
+            case 6 -> {
+                Map<Integer, Long> all = versions(keysFrom(key), Subject::nextVersion);
+                subject.register.write(user.number(), all).run(() -> hashed.computeAll(all.keySet(),
+                        (one, previous) -> release.of(subject.text(one, Objects.requireNonNull(all.get(one)), 10), previous)));
+            }
+            case 7 -> inBatch(hashed.batch(), key, (key + 1) % MapSubject.KEYS, version);
+            default -> {
+                Map<Integer, V> found = hashed.getAll(keysFrom(key));
+                keysFrom(key).forEach(one -> check(one, found.get(one), begin, null));
+            }
+        }
+    }
+
+    private void inBatch(MapBatch<Integer, V> batch, int written, int read, long version) {
+        int _ = batch.set(written, value(written, version, null));
+        int position = batch.get(read);
+        Change change = write(written, version);
+        change.run(batch::execute);
+        check(read, batch.value(position), change.span.begin, null);
+    }
+
+    private void hear(MapEvent<Integer, V> event) {
+        try {
+            long before = versionOf(event.key(), event.previous());
+            Long last = heard.put(event.key(), versionOf(event.key(), event.value()));
+            if (last != null && last != before) {
+                throw new AssertionError("a listener has had version " + last + " of key " + event.key() + " and then, without a gap, "
+                        + event.type() + " from version " + before + " at " + Span.seconds(Span.now()));
+            }
+        } catch (AssertionError e) {
+            subject.complaint = e;
+        }
+    }
+
+    /// A loader has a value for each key, so the call must return one whatever happens to the cache.
+    private void load(RemoteCache<Integer, V> from, int key) {
+        long pauseNanos = random.nextLong(user.chance(10) ? 100_000_000 : 5_000_000);
+        boolean isTooLong = user.chance(100);
+        V value = read(key, () -> {
+            try {
+                return from.get(key, _ -> {
+                    long version = Subject.nextVersion();
+                    subject.register.load(user.number(), key, version);
+                    LockSupport.parkNanos(pauseNanos);
+                    return isTooLong ? release.of(subject.text(key, version, Subject.TOO_LONG), null) : value(key, version, null);
+                });
+            } catch (LeaseException e) {
+                throw new AssertionError("a read with a loader has failed", e);
+            }
+        });
+        if (value == null) {
+            throw new AssertionError("a read with a loader has returned nothing for key " + key);
+        }
+    }
+
+    @Override
+    public void close() {
+        closer.run();
+    }
+}

@@ -1,0 +1,122 @@
+package io.leasehold.trials.rehearsal;
+
+import io.leasehold.structures.AccessPath;
+import io.leasehold.structures.Codec;
+import io.leasehold.structures.Delivery;
+import io.leasehold.structures.QueueBuilder;
+import io.leasehold.structures.RemoteQueue;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
+
+/// A queue with either delivery.
+final class QueueSubject extends Subject<RemoteQueue<String>> {
+    private static final int BATCH = 5;
+
+    private final Parcels parcels = new Parcels(upheavals);
+    private final boolean isAcknowledged;
+    private final boolean recreates;
+    private final boolean changesSettings;
+    private final int capacity;
+    private final List<Integer> paths;
+
+    QueueSubject(Setting setting) {
+        super(setting);
+        RandomGenerator random = setting.random();
+        isAcknowledged = random.nextBoolean();
+        recreates = replicas == 0 && random.nextBoolean();
+        changesSettings = random.nextInt(4) == 0;
+        capacity = random.nextBoolean() ? 20 : 100_000;
+        paths = random.ints(Plan.USERS, 0, 2).boxed().toList();
+    }
+
+    @Override
+    RemoteQueue<String> open(User user) {
+        QueueBuilder<String> builder = user.client().queue(name, Codec.UTF_8).timeout(timeout)
+                .capacity(capacity * (changesSettings && user.isNewRelease() ? 2 : 1));
+        builder = replicas > 0 ? builder.replicas(replicas)
+                : builder.path(paths.get(user.number() % paths.size()) == 0 ? AccessPath.AUTOMATIC : AccessPath.ONE_SIDED);
+        builder = recreates ? builder.recreateIfLost() : builder;
+        return (isAcknowledged ? builder.acknowledged(Duration.ofMillis(500)) : builder).open();
+    }
+
+    @Override
+    void use(RemoteQueue<String> queue, User user) throws InterruptedException {
+        long id = nextVersion();
+        switch (user.random().nextInt(12)) {
+            case 0, 1, 2, 3 -> parcels.add(user.number(), List.of(id), Duration.ZERO)
+                    .run(() -> queue.offer(text(0, id, user.random())), isAdded -> isAdded);
+            case 4 -> parcels.add(user.number(), List.of(id), Duration.ZERO)
+                    .run(() -> queue.async().offer(text(0, id, user.random())).join(), isAdded -> isAdded);
+            case 5 -> take(user, BATCH, () -> {
+                List<String> taken = new ArrayList<>();
+                queue.drainTo(taken, BATCH);
+                return taken;
+            });
+            case 6 -> take(user, 1, () -> Stream.ofNullable(queue.poll()).toList());
+            case 7 -> {
+                long begin = Span.now();
+                Optional.ofNullable(queue.peek()).ifPresent(text -> parcels.see(versionOf(0, text), begin));
+            }
+            default -> {
+                if (isAcknowledged) {
+                    receive(queue, user);
+                } else if (user.chance(2)) {
+                    take(user, 1, () -> Stream.ofNullable(queue.async().poll().join()).toList());
+                }
+            }
+        }
+    }
+
+    private void take(User user, int most, Supplier<List<String>> call) {
+        Change change = new Change(user.number());
+        try {
+            for (String text : change.run(call, _ -> true)) {
+                parcels.deliver(versionOf(0, text), change.span.begin);
+                // An acknowledgement that comes after the visibility timeout leaves the element in the queue.
+                parcels.end(versionOf(0, text), isAcknowledged ? new Change(user.number()) : change);
+            }
+        } catch (RuntimeException e) {
+            parcels.noteUnseen(change.mayHaveHappened() ? most : 0);
+            throw e;
+        }
+    }
+
+    private void receive(RemoteQueue<String> queue, User user) throws InterruptedException {
+        long begin = Span.now();
+        Delivery<String> delivery = queue.receive(Duration.ofMillis(user.random().nextInt(20)));
+        if (delivery != null) {
+            long id = versionOf(0, delivery.value());
+            parcels.deliver(id, begin);
+            // A slow consumer still holds its element when the operator acts.
+            LockSupport.parkNanos(user.chance(30) ? user.random().nextLong(1_000_000_000) : 0);
+            switch (user.random().nextInt(8)) {
+                case 0 -> delivery.release();
+                case 1 -> delivery.renew();
+                default -> parcels.end(id, new Change(user.number())).run(delivery::acknowledge, wasHeld -> wasHeld);
+            }
+        }
+    }
+
+    @Override
+    void checkAll(RemoteQueue<String> queue, User user) {
+        long begin = Span.now();
+        parcels.checkRest(queue.scan().map(text -> versionOf(0, text)).toList(), begin);
+    }
+
+    @Override
+    boolean recreates() {
+        return recreates;
+    }
+
+    @Override
+    String options() {
+        return ", acknowledged " + isAcknowledged + ", capacity " + capacity + ", two settings " + changesSettings + ", recreates "
+                + recreates + ", paths " + paths;
+    }
+}
