@@ -26,6 +26,7 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
 import junit.framework.TestSuite;
@@ -158,6 +159,7 @@ final class RemoteQueueSessionTest {
     void producersAndConsumersWaitForEachOther() throws InterruptedException {
         QueueOptions options = SMALL.withCapacity(5);
         int each = 300;
+        AtomicInteger largest = new AtomicInteger();
         List<Integer> taken = Collections.synchronizedList(new ArrayList<>());
         try (RemoteQueue<Integer> queue = RemoteQueue.open(session, "waiting", Codec.INT, options)) {
             run(6, 1, (number, random) -> {
@@ -166,11 +168,12 @@ final class RemoteQueueSessionTest {
                         queue.put(number * each + i);
                     } else {
                         taken.add(queue.take());
-                        assertThat(queue.size()).isLessThanOrEqualTo(5);
+                        largest.accumulateAndGet(queue.size(), Math::max);
                     }
                 }
             });
         }
+        assertThat(largest).hasValueLessThanOrEqualTo(5);
         int[] sorted = taken.stream().mapToInt(i -> i).sorted().toArray();
         assertThat(sorted).isEqualTo(IntStream.range(0, 6 * each).filter(i -> i / each % 2 == 0).toArray());
     }

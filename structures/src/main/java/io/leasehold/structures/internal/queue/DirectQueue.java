@@ -117,11 +117,7 @@ public record DirectQueue<E>(Calls<QueueEngine<E>> calls, Duration timeout) impl
 
     @Override
     public long count() {
-        return calls.call(queue -> {
-            long count = queue.scan().count();
-            // Either the capacity was lowered, or elements have come and gone during the count.
-            return count <= queue.shape().capacity() ? count : Math.min(count, queue.scan().count());
-        });
+        return calls.call(queue -> queue.scan().count());
     }
 
     @Override

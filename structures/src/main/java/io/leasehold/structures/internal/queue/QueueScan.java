@@ -92,13 +92,23 @@ public final class QueueScan<E> {
 
     /// Counts the elements that wait; without concurrent changes exact. Two round trips, and one for every 1,024.
     public long count() {
-        return look("counting the elements", new Counting());
+        Counting all = new Counting(null);
+        long count = look("counting the elements", all);
+        // Either the capacity was lowered, or elements have come and gone during the count. Those before its end waited at one time.
+        return count <= segments.shape.capacity() ? count : look("counting the elements again", new Counting(all.end));
     }
 
     /// Each new lease restarts it, and a long queue needs more leases than outlive one pass. So it goes on where it was, as [#find] does.
     private final class Counting implements Look<Long> {
+        private final Segments.@Nullable Place limit;
         private Segments.@Nullable Place next;
+        private Segments.@Nullable Place end;
         private long count;
+
+        /// @param limit the first slot that does not count, if any
+        Counting(Segments.@Nullable Place limit) {
+            this.limit = limit;
+        }
 
         @Override
         public Long at(Access access, RetryBudget budget) {
@@ -107,9 +117,11 @@ public final class QueueScan<E> {
                 next = first;
                 count = 0;
             }
-            while (next != null) {
+            while (next != null && (limit == null || SegmentLayout.distance(next.segment(), limit.segment()) >= 0)) {
                 SlotPage page = page(access, next);
-                int waiting = page.waiting(next.position()).cardinality();
+                int to = limit != null && limit.segment() == page.segment ? limit.position() : page.end;
+                int waiting = page.waiting(next.position()).get(0, to).cardinality();
+                end = new Segments.Place(page.segment, Math.min(page.firstVacantAnywhere(next.position()), page.end));
                 next = behind(access, page, next);
                 count += waiting;
             }
