@@ -229,7 +229,7 @@ final class PartitionedMapTest {
 
         cluster.start(1);
         cluster.operator(0, 1, 2).rebalance();
-        assertThat(cluster.partitions()).containsExactly(5L, 5L, 5L);
+        assertThat(cluster.partitions()).as("after %s", cluster.progress).containsExactly(5L, 5L, 5L);
         assertThat(map).hasSize(ENTRIES.size() - lost.size());
     }
 

@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.IntConsumer;
 import java.util.function.IntPredicate;
 
 /// Makes members of the volatile nodes that a command was given, and of the members that have restarted. It sees all of them before it
@@ -41,7 +42,8 @@ final class Admissions {
         this.notes = notes;
     }
 
-    void admitAll(IntPredicate seemsWell) {
+    /// @param reconnect waits for the command's own session with a node that has just responded
+    void admitAll(IntPredicate seemsWell, IntConsumer reconnect) {
         List.copyOf(members.seedAddresses()).forEach(address -> examine(address).ifPresent(standing -> seen.put(address, standing)));
         Preconditions.checkState(seen.entrySet().stream().allMatch(one -> isOwn(one.getKey(), one.getValue())),
                 "the nodes belong to different clusters, so nothing was changed: %s. Correct the list, or restart the nodes that are to"
@@ -54,8 +56,12 @@ final class Admissions {
                     .filter(standing -> standing.node() == node && isOwn(address, standing)).ifPresent(found -> seen.put(address, found)));
         }
         requireDistinctNumbers();
-        seen.entrySet().stream().filter(one -> !one.getValue().isDurable()).sorted(Comparator.comparingInt(one -> one.getValue().node()))
-                .forEach(one -> visit(one.getKey(), core -> settle(core, one.getValue())));
+        List<Integer> settled = seen.entrySet().stream().filter(one -> !one.getValue().isDurable())
+                .sorted(Comparator.comparingInt(one -> one.getValue().node()))
+                .filter(one -> visit(one.getKey(), core -> settle(core, one.getValue())).orElse(false)).map(one -> one.getValue().node())
+                .toList();
+        // A session that the node has refused so far may be between two attempts, and the command would take the node for dead.
+        settled.forEach(reconnect::accept);
         changes.publish(List.of());
     }
 

@@ -366,7 +366,16 @@ public final class ClusterNodes implements SessionNodes, Companions.Group {
 
     private SessionRoster sessionRoster() {
         return new SessionRoster(this, this::isConnected, allegiance,
-                at -> new SessionLife(device, false, () -> at, options, ids, SessionLife.Kind.SINGLE));
+                at -> new SessionLife(device, false, () -> at, options, ids, SessionLife.Kind.SINGLE), this::reconnect);
+    }
+
+    private void reconnect(int node) {
+        failures.set(node, null);
+        try {
+            SessionCore _ = life(node).awaitOpen(SystemClock.nanosOf(options.connectTimeout()));
+        } catch (NodeUnavailableException e) {
+            LOG.log(System.Logger.Level.DEBUG, "node " + node + " has fallen silent again", e);
+        }
     }
 
     @Override

@@ -13,14 +13,16 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.IntConsumer;
 import java.util.function.IntPredicate;
 import java.util.stream.Stream;
 
 /// Reads and changes the roster through a cluster's session.
 ///
 /// @param probe connects a session of its own to an address
-record SessionRoster(SessionNodes origin, IntPredicate connected, Allegiance allegiance, Function<EndpointAddress, SessionLife> probe)
-        implements Roster {
+/// @param reconnect waits for a session with a node that is known to run
+record SessionRoster(SessionNodes origin, IntPredicate connected, Allegiance allegiance, Function<EndpointAddress, SessionLife> probe,
+        IntConsumer reconnect) implements Roster {
     private static final System.Logger LOG = System.getLogger(SessionRoster.class.getName());
 
     private KnownMembers members() {
@@ -149,7 +151,7 @@ record SessionRoster(SessionNodes origin, IntPredicate connected, Allegiance all
     @Override
     public void admitAll(boolean readmits, Consumer<String> notes) {
         refresh();
-        new Admissions(allegiance, changes(), probe, readmits, notes).admitAll(this::seemsWell);
+        new Admissions(allegiance, changes(), probe, readmits, notes).admitAll(this::seemsWell, reconnect);
     }
 
     @Override
