@@ -56,6 +56,8 @@ public final class ClusterClient {
     private final Deque<Lane> idle = new ConcurrentLinkedDeque<>();
     private final Map<Integer, Contact> contacts = new ConcurrentHashMap<>();
     private volatile boolean isClosed;
+    /// Whether the leader has not responded to a watch, nor to anything since.
+    private volatile boolean hasLostWatch;
 
     /// The node that responded for a group last, and the time of the log that it told.
     private record Contact(int leader, long timeMicros) {
@@ -148,6 +150,11 @@ public final class ClusterClient {
     public Response runSince(LogPosition since, Place place, Operation operation, Deadline deadline) {
         if (operation.isQuery()) {
             return askSince(since, place.group(), new Request.Propose(Command.repeatable(place.slot(), operation)), deadline).response();
+        }
+        if (hasLostWatch) {
+            // A waiter would send its next attempt into the silence, and end in doubt. A query just fails, and the waiter goes on.
+            Response _ = runSince(LogPosition.NONE, place, Operation.Configure.NOTHING, deadline);
+            hasLostWatch = false;
         }
         if (!Uninterruptibles.tryAcquireUninterruptibly(lanesLeft, deadline.remaining())) {
             throw deadline.unavailable("it has waited for the handle's other operations", null);
@@ -258,6 +265,7 @@ public final class ClusterClient {
                 } while (!over.isDone() && answer instanceof Answer.Value(long isReady) && isReady == 0);
                 over.complete(null);
             } catch (RuntimeException e) {
+                hasLostWatch = true;
                 over.completeExceptionally(e);
             }
         });
