@@ -13,6 +13,7 @@ import io.leasehold.structures.internal.queue.QueueHead;
 import io.leasehold.structures.internal.queue.QueueSearch;
 import io.leasehold.structures.internal.queue.QueueStore;
 import io.leasehold.structures.internal.queue.Taken;
+import io.leasehold.structures.internal.queue.Undelivered;
 import io.leasehold.structures.internal.queue.layout.QueueRoot;
 import io.leasehold.structures.internal.queue.layout.QueueShape;
 import io.leasehold.structures.internal.retry.Durations;
@@ -24,13 +25,13 @@ import java.time.Duration;
 import java.util.AbstractQueue;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Deque;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Spliterator;
 import java.util.Spliterators;
 import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
@@ -85,8 +86,8 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
     private final Blocking producers;
     private final QueueSearch<E> search;
     private final QueueShape shape;
-    /// Elements that were taken, not claimed, for a caller that could not be given them; the next caller gets them.
-    private final ConcurrentLinkedQueue<E> returned = new ConcurrentLinkedQueue<>();
+    private final Undelivered<E> undelivered;
+    private final Deque<E> returned;
     private final AsyncWorkers workers;
     private volatile boolean isClosed;
 
@@ -98,6 +99,8 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
         shape = store.shape();
         consumers = store.consumers();
         producers = store.producers();
+        undelivered = new Undelivered<>(name, this::offer);
+        returned = undelivered.elements();
         search = new QueueSearch<>(store, returned, codec);
         workers = new AsyncWorkers("queue '" + name + "'", limit, store.pacing());
     }
@@ -237,7 +240,7 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
     private void keep(List<Taken<E>> taken) {
         for (Taken<E> element : taken) {
             if (element.value() != null) {
-                returned.add(element.value());
+                undelivered.addLast(element.value());
             }
         }
     }
@@ -326,8 +329,8 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
     }
 
     /// Moves up to `most` elements to `target`, in order. If `target` refuses one, it and those that had been taken with it are
-    /// given back, if delivery is [DeliveryMode#ACKNOWLEDGED], or else kept for the next callers of this object. Acknowledging
-    /// costs two round trips more for every 64; what fails to be acknowledged comes back.
+    /// given back, if delivery is [DeliveryMode#ACKNOWLEDGED], or else kept for the next callers of this object, and after about
+    /// 3 s put at the end of the queue. Acknowledging costs two round trips more for every 64; what fails to be acknowledged comes back.
     ///
     /// @throws OutcomeUnknownException if elements may have been taken that are not in `target`; those before them are
     @Override
@@ -343,7 +346,12 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
         requireOpen();
         int moved = 0;
         for (E kept = most > 0 ? returned.poll() : null; kept != null; kept = moved < most ? returned.poll() : null) {
-            target.add(kept);
+            try {
+                target.add(kept);
+            } catch (RuntimeException | Error e) {
+                undelivered.addFirst(kept);
+                throw e;
+            }
             moved++;
         }
         boolean isEmpty = false;
@@ -511,30 +519,11 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
     public void close() {
         if (!isClosed) {
             workers.close();
-            putBack();
+            undelivered.close();
             isClosed = true;
             consumers.close();
             producers.close();
             share.close();
-        }
-    }
-
-    private void putBack() {
-        List<E> undelivered = new ArrayList<>();
-        for (E element = returned.poll(); element != null; element = returned.poll()) {
-            undelivered.add(element);
-        }
-        int put = 0;
-        try {
-            while (put < undelivered.size() && offer(undelivered.get(put))) {
-                put++;
-            }
-        } catch (RuntimeException e) {
-            LOG.log(Level.WARNING, "queue '" + name + "': could not put back elements that were taken and not delivered", e);
-        }
-        if (put < undelivered.size()) {
-            LOG.log(Level.WARNING, "queue ''{0}'': lost {1} elements that were taken and not delivered, of {2}", name,
-                    undelivered.size() - put, undelivered.size());
         }
     }
 }
