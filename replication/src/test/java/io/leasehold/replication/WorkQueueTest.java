@@ -23,6 +23,8 @@ import io.leasehold.structures.Delivery;
 import io.leasehold.structures.Job;
 import io.leasehold.structures.JobWorker;
 import io.leasehold.structures.Leasehold;
+import io.leasehold.structures.RemoteLock;
+import io.leasehold.structures.RemoteWorkQueue;
 import io.leasehold.structures.WorkQueueBuilder;
 import io.leasehold.structures.internal.value.ArrayCodec;
 import io.leasehold.testkit.Await;
@@ -36,6 +38,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
@@ -322,5 +326,30 @@ final class WorkQueueTest {
             queue.addAll(List.of(new byte[1 << 20], new byte[1 << 20]));
             assertThatThrownBy(() -> queue.add(new byte[0])).isInstanceOf(CapacityException.class).hasMessageContaining("quota");
         }
+    }
+
+    @Test
+    void whileAClientCloses_runningJobsKeepAllItsHandlesAndLocks() throws Exception {
+        Leasehold closing = Leasehold.embedded();
+        List<RemoteWorkQueue<Integer>> queues = Stream.of("a", "b", "c").map(name -> closing.workQueue(name, Codec.INT).open()).toList();
+        CountDownLatch running = new CountDownLatch(queues.size());
+        AtomicInteger finished = new AtomicInteger();
+        Thread closer = Thread.currentThread();
+        AtomicBoolean isClosing = new AtomicBoolean();
+        List<JobWorker> workers = queues.stream().map(own -> own.work(1, _ -> {
+            RemoteLock lock = closing.lock(own.name());
+            lock.lock();
+            running.countDown();
+            Await.until(Duration.ofSeconds(20), "the client waits for its jobs",
+                    () -> isClosing.get() && List.of(closer.getStackTrace()).toString().contains("JobWorker.stop("));
+            queues.forEach(next -> next.add(2, Duration.ofDays(1)));
+            lock.unlock();
+            finished.incrementAndGet();
+        })).toList();
+        queues.forEach(queue -> queue.add(1));
+        running.await();
+        isClosing.set(true);
+        closing.close();
+        assertThat(finished).hasValue(workers.size());
     }
 }

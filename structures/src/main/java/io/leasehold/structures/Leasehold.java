@@ -300,12 +300,17 @@ public final class Leasehold implements AutoCloseable {
         if (!isClosed.compareAndSet(false, true)) {
             return;
         }
+        // Running jobs may need any handle or lock, and may open more.
+        RemoteWorkQueue.stopWorkers(new ArrayList<>(handles).stream()
+                .<RemoteWorkQueue<?>>mapMulti((handle, queues) -> {
+                    if (handle instanceof RemoteWorkQueue<?> queue) {
+                        queues.accept(queue);
+                    }
+                }).toList());
         List<AutoCloseable> all = new ArrayList<>();
         locks.values().forEach(lock -> all.add(lock::close));
         // A stream of the set itself would fail if another thread opened a handle now.
-        // Running jobs may need any other handle.
-        new ArrayList<>(handles).stream().sorted(Comparator.comparing((AutoCloseable handle) -> !(handle instanceof RemoteWorkQueue))
-                .thenComparing(handle -> !(handle instanceof RemoteQueue))).forEach(all::add);
+        new ArrayList<>(handles).stream().sorted(Comparator.comparing(handle -> !(handle instanceof RemoteQueue))).forEach(all::add);
         // A replicated arena flushes through its share.
         all.addAll(arenas);
         opener.shares().addClosers(all);

@@ -312,11 +312,22 @@ public final class RemoteWorkQueue<E> implements AutoCloseable {
     /// Closes this handle and its workers. Its blocked callers throw [IllegalStateException], and jobs that it has not settled time out.
     @Override
     public void close() {
-        workers.forEach(JobWorker::stopReceiving);
-        workers.forEach(JobWorker::close);
+        stopWorkers(List.of(this));
         store.close();
         consumers.close();
         deadLetterConsumers.close();
+    }
+
+    /// Lets the running jobs of these queues end side by side.
+    static void stopWorkers(List<RemoteWorkQueue<?>> queues) {
+        queues.forEach(queue -> queue.workers.forEach(JobWorker::stopReceiving));
+        for (RemoteWorkQueue<?> queue : queues) {
+            for (JobWorker worker : queue.workers) {
+                worker.close();
+                // One whose handler ignores interrupts is not waited for twice.
+                queue.workers.remove(worker);
+            }
+        }
     }
 
     @Override
