@@ -239,4 +239,12 @@ final class EvolvingRecordsTest {
             }
         }
     }
+
+    @Test
+    void theKeysOfValuesThatCannotBeDecodedCanBeListed() {
+        try (Leasehold own = Leasehold.embedded()) {
+            own.map("damaged", Codec.INT, Codec.raw(Codec.LONG.name())).open().put(1, new byte[3]);
+            assertThat(List.copyOf(own.map("damaged", Codec.INT, Codec.LONG).open().keySet())).containsExactly(1);
+        }
+    }
 }

@@ -1,6 +1,5 @@
 package io.leasehold.structures.internal.map.view;
 
-import com.google.common.collect.Iterators;
 import io.leasehold.structures.internal.value.Stored;
 import java.util.Collection;
 import java.util.Iterator;
@@ -21,7 +20,7 @@ public final class KeySetView<K, V> extends MapView.OfSet<K> {
 
     @Override
     public Iterator<K> iterator() {
-        return Iterators.transform(entries.iterator(), Map.Entry::getKey);
+        return entries.keyIterator();
     }
 
     @Override

@@ -62,7 +62,12 @@ public final class StoredEntries<K, V> implements Iterable<MapEntry<K, V>> {
 
     @Override
     public Iterator<MapEntry<K, V>> iterator() {
-        return new MapIterator<>(this, store.get().scan());
+        return new MapIterator<>(this, store.get().scan(), found -> new MapEntry<>(this, found.key(), found.value()));
+    }
+
+    /// Decodes no value, so it also finds the keys of those that cannot be decoded.
+    Iterator<K> keyIterator() {
+        return new MapIterator<>(this, store.get().scan(), found -> found.key().value());
     }
 
     private Change<V> run(String name, Stored<K> key, Change<V> change) {
