@@ -308,4 +308,16 @@ final class PartitionedMapTest {
         assertThat(alone.open("old").lengthBytes()).isEqualTo(64);
         assertThatThrownBy(() -> alone.openOrCreate("new", 64)).isInstanceOf(NodeUnavailableException.class);
     }
+
+    @Test
+    void namesThatLookLikeTheLibrarysAreListed_andADrainRespectsThem() {
+        cluster.start(0, 1, 2);
+        Leasehold client = cluster.client(0, 1, 2);
+        client.map("catalogue/heap/x", Codec.INT, Codec.INT).open().put(1, 1);
+        client.map("leasehold/m", Codec.INT, Codec.INT).open().put(1, 1);
+        client.session().openOrCreate("leasehold/page", 64, Placement.on(1));
+        assertThat(client.list()).map(StructureInfo::name).containsExactlyInAnyOrder("catalogue/heap/x", "leasehold/m", "leasehold/page");
+        assertThatIllegalStateException().isThrownBy(() -> cluster.operator(0, 1, 2).drain(1, false))
+                .withMessageContaining("[leasehold/page]");
+    }
 }

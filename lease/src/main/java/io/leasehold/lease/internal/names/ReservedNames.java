@@ -2,6 +2,7 @@ package io.leasehold.lease.internal.names;
 
 import io.leasehold.lease.AccessPolicy.Kind;
 import io.leasehold.lease.AccessPolicy.Target;
+import io.leasehold.lease.NameEntry;
 import java.util.HexFormat;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -16,6 +17,8 @@ public final class ReservedNames {
     public static final Target MEMBERS = new Target(Kind.NAMED, LIBRARY_PREFIX + "members");
     /// Listing the clients needs WRITE on it.
     public static final Target CLIENTS = new Target(Kind.NAMED, LIBRARY_PREFIX + "clients");
+    /// Begins the names of the heaps in which a durable node keeps its replicas.
+    public static final String REPLICA_PREFIX = LIBRARY_PREFIX + "replica/";
     /// Begins the principal as which a durable node writes its replicas. The rest is a secret.
     public static final String APPLIER_PREFIX = LIBRARY_PREFIX + "applier/";
     /// The lock `NAME` is the named memory `lock/NAME` of [#LOCK_BYTES], also for a policy. Its first word is the latest fencing token.
@@ -34,8 +37,9 @@ public final class ReservedNames {
     private ReservedNames() {
     }
 
-    public static boolean isInternal(String name) {
-        return name.startsWith(LIBRARY_PREFIX) || CATALOGUE_ENTRY.matcher(name).matches();
+    /// A program may have given a structure any other name, and commands must not pass that by.
+    public static boolean isInternal(NameEntry entry) {
+        return entry.name().startsWith(REPLICA_PREFIX) || catalogued(new Target(entry.kind(), entry.name())).isPresent();
     }
 
     public static boolean isLock(String name, long lengthBytes) {
@@ -54,7 +58,8 @@ public final class ReservedNames {
 
     /// Whether a node holds `name` for its cluster: it is a part, a piece or a catalogue entry.
     public static boolean isOfCluster(String name) {
-        return !name.startsWith(LIBRARY_PREFIX) && (isLikePart(name) || PIECE.matcher(name).matches() || isInternal(name));
+        return !name.startsWith(REPLICA_PREFIX)
+                && (isLikePart(name) || PIECE.matcher(name).matches() || CATALOGUE_ENTRY.matcher(name).matches());
     }
 
     /// The name of a *piece*: a further heap that is destroyed with the cluster's heap `local`. Piece 0 is a copy of the root, to which the

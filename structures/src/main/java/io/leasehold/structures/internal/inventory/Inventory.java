@@ -75,7 +75,7 @@ public final class Inventory {
         Optional<Inventory> all = opener.cluster().map(Inventory::new);
         Stream<NameEntry> own = all.isPresent() && !all.get().opener.session().roster().seemsWell(opener.session().nodes().getFirst())
                 ? Stream.of() : look(Session::names).orElseThrow().stream();
-        return Stream.concat(all.stream().flatMap(Inventory::unreplicated), own.filter(entry -> !ReservedNames.isInternal(entry.name()))
+        return Stream.concat(all.stream().flatMap(Inventory::unreplicated), own.filter(entry -> !ReservedNames.isInternal(entry))
                 .filter(entry -> all.isEmpty() || !ReservedNames.isLikePart(ReservedNames.ownerOf(entry.name()).orElse(entry.name())))
                 .map(this::of).flatMap(Optional::stream));
     }

@@ -71,7 +71,7 @@ public final class Balancer {
         Set<String> held = new HashSet<>();
         for (Map.Entry<Integer, List<NameEntry>> at : names.entrySet()) {
             for (NameEntry entry : at.getValue().stream().filter(one -> ReservedNames.isOfCluster(one.name())).toList()) {
-                (ReservedNames.isInternal(entry.name()) ? catalogued : held)
+                (ReservedNames.isInternal(entry) ? catalogued : held)
                         .add(ReservedNames.programsName(new AccessPolicy.Target(entry.kind(), entry.name())));
                 if (ReservedNames.ownerOf(entry.name()).isPresent() && ReservedNames.idOf(entry.name()) == 0) {
                     TableImage copy = TableImage.read(session.successor(Duration.ZERO).on(at.getKey()).openHeap(entry.name()));
@@ -121,7 +121,7 @@ public final class Balancer {
     public List<String> immovable(int node) {
         Set<String> movable = maps.stream().map(map -> map.table().local()).collect(Collectors.toSet());
         return names.getOrDefault(node, List.of()).stream().filter(entry -> !ReservedNames.isLock(entry.name(), entry.bytes()))
-                .map(NameEntry::name).filter(name -> !ReservedNames.isInternal(name))
+                .filter(entry -> !ReservedNames.isInternal(entry)).map(NameEntry::name)
                 .filter(name -> !movable.contains(ReservedNames.ownerOf(name).orElse(name))).map(ReservedNames::withoutSuffixes)
                 .distinct().sorted().toList();
     }
@@ -129,8 +129,8 @@ public final class Balancer {
     /// What each node holds of structures that no registrar knows, as after all of those have restarted.
     public Map<Integer, List<String>> nameless() {
         return Maps.filterValues(Maps.transformValues(names, entries -> entries.stream()
-                .filter(entry -> !ReservedNames.isLock(entry.name(), entry.bytes())).map(NameEntry::name)
-                .filter(name -> ReservedNames.isOfCluster(name) && !ReservedNames.isInternal(name))
+                .filter(entry -> !ReservedNames.isLock(entry.name(), entry.bytes()) && !ReservedNames.isInternal(entry))
+                .map(NameEntry::name).filter(ReservedNames::isOfCluster)
                 .filter(name -> !named.contains(ReservedNames.ownerOf(name).orElse(name))).map(ReservedNames::withoutSuffixes)
                 .filter(name -> !named.contains(name)).distinct().sorted().toList()), some -> !some.isEmpty());
     }

@@ -3,6 +3,7 @@ package io.leasehold.structures.internal.map;
 import com.google.common.collect.Lists;
 import io.leasehold.lease.RemoteHeap;
 import io.leasehold.lease.Session;
+import io.leasehold.lease.internal.names.ReservedNames;
 import io.leasehold.lease.internal.resident.ResidentCaller;
 import io.leasehold.structures.AccessPath;
 import io.leasehold.structures.Codec;
@@ -31,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 /// has created.
 public final class ReplicaTable implements AutoCloseable {
     /// Heaps whose names begin so are replicas. The structure's name follows the next slash.
-    public static final String HEAP_PREFIX = "leasehold/replica/";
+    public static final String HEAP_PREFIX = ReservedNames.REPLICA_PREFIX;
     /// Reads over the local link cost less than a cache saves.
     private static final MapOptions APPLIER = MapOptions.defaults().withLocationCacheEntries(0);
 

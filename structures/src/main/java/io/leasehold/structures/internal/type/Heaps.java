@@ -170,7 +170,7 @@ public record Heaps(Opener opener) {
         Session now = opener.session().successor(Duration.ZERO);
         for (NameEntry entry : now.names()) {
             try {
-                if (entry.kind() == AccessPolicy.Kind.HEAP && !ReservedNames.isInternal(entry.name())) {
+                if (entry.kind() == AccessPolicy.Kind.HEAP && !ReservedNames.isInternal(entry)) {
                     RemoteHeap heap = now.openHeap(entry.name());
                     if (type.claims(header(heap), 0)) {
                         action.accept(ReservedNames.withoutSuffixes(entry.name()), heap);
