@@ -1,6 +1,10 @@
 package io.leasehold.structures;
 
+import com.google.common.collect.Maps;
 import io.leasehold.lease.LeaseException;
+import io.leasehold.lease.NameEntry;
+import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.internal.names.ReservedNames;
 import io.leasehold.rdma.internal.shared.InternalApi;
@@ -18,6 +22,7 @@ import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -54,6 +59,29 @@ public final class Backups {
     /// The session of the client's cluster, even if it has named only one member; that of its node if it has no cluster.
     public static Session widestSession(Leasehold client) {
         return client.opener.cluster().orElse(client.opener).session();
+    }
+
+    /// What the responding nodes of the client's cluster hold under names of their own, and [Leasehold#list] therefore lacks.
+    public static Map<Integer, List<String>> unlisted(Leasehold client) {
+        Session all = widestSession(client);
+        Map<Integer, List<String>> found = new TreeMap<>();
+        for (int node : all.nodes()) {
+            try {
+                if (all.isOfCluster() && (client.session().isOfCluster() || !client.session().nodes().contains(node))
+                        && all.roster().seemsWell(node)) {
+                    found.put(node, all.successor(Duration.ZERO).on(node).names().stream().filter(Backups::isOwn).map(NameEntry::name)
+                            .sorted().toList());
+                }
+            } catch (NodeUnavailableException | OutcomeUnknownException _) {
+                // The list itself says what a node that is down costs.
+            }
+        }
+        return Maps.filterValues(found, names -> !names.isEmpty());
+    }
+
+    private static boolean isOwn(NameEntry entry) {
+        return !ReservedNames.isInternal(entry) && !ReservedNames.isOfCluster(entry.name())
+                && !ReservedNames.isLock(entry.name(), entry.bytes());
     }
 
     /// What a name in a catalogue stands for.

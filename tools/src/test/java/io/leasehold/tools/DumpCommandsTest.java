@@ -333,7 +333,6 @@ final class DumpCommandsTest {
         }
     }
 
-    @Tag("long")
     @Test
     void aMillionEntriesAreDumpedInASmallHeap() throws Exception {
         int count = 1_000_000;
@@ -361,5 +360,20 @@ final class DumpCommandsTest {
             });
         }
         assertThat(keys.cardinality()).isEqualTo(count);
+    }
+
+    @Test
+    void commandsWithSeveralAddressesDoNotPassOverANodesOwnStructures() {
+        Shell right = new Shell(node.address().toString());
+        Shell stale = new Shell(node.address() + ",127.0.0.1:" + Ports.unused());
+        right.ok("put", "own", "key", "value");
+        Printed printed = stale.run("dump", directory.resolve("lacking"));
+        assertThat(printed.code()).as("%s", printed).isEqualTo(7);
+        assertThat(printed.err()).contains("node 0", "'own'", "address alone");
+
+        right.ok("dump", directory.resolve("whole"));
+        Printed refusal = stale.run("restore", "--replace", directory.resolve("whole"));
+        assertThat(refusal.code()).as("%s", refusal).isEqualTo(1);
+        assertThat(refusal.err()).contains("node 0 has 'own'", "nothing has changed");
     }
 }

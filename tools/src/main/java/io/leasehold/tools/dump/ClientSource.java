@@ -101,6 +101,8 @@ public final class ClientSource implements Dumper.Source {
         }
         all.stream().filter(info -> info.type().equals("other")).forEach(info -> progress.warn("leaves out '" + info.name()
                 + "', which is no structure; if it is part of a cluster's, give all nodes of the cluster"));
+        Backups.unlisted(client).forEach((node, some) -> out.accept(Item.Gap.of("", "what node " + node + " has under names of its own",
+                "it has " + some.size() + ", such as '" + some.getFirst() + "'; dump those with that node's address alone")));
         Set<List<Object>> own = all.stream().filter(info -> info.replicas() == 0 && !Backups.isOfCluster(info))
                 .map(ClientSource::keyOf).collect(Collectors.toSet());
         Predicate<StructureInfo> isHidden = info -> Backups.isOfCluster(info) && Types.of(info).isPresent() && own.contains(keyOf(info));

@@ -131,6 +131,10 @@ public final class Restorer {
     private void check(List<Item.Structure> structures, Set<String> incomplete) {
         long durable = !client.session().isDurable() ? 0
                 : client.members().list().stream().filter(member -> member.state() == Members.State.ACTIVE).count();
+        Set<String> names = structures.stream().map(Item.Structure::name).collect(Collectors.toSet());
+        Backups.unlisted(client).forEach((node, own) -> own.forEach(name -> Preconditions.checkState(!names.contains(name),
+                "node %s has '%s' under a name of its own, which programs with only its address would go on using, and nothing has"
+                        + " changed; restore or destroy it with that address alone", node, name)));
         for (Item.Structure structure : structures) {
             int wanted = replicasOf(structure);
             Preconditions.checkArgument(wanted <= durable, "the %s needs %s durable nodes, and there are %s; see --replicas", structure,
