@@ -19,6 +19,8 @@ public final class ReservedNames {
     public static final Target CLIENTS = new Target(Kind.NAMED, LIBRARY_PREFIX + "clients");
     /// Begins the names of the heaps in which a durable node keeps its replicas.
     public static final String REPLICA_PREFIX = LIBRARY_PREFIX + "replica/";
+    /// The named memory at which a durable node takes calls.
+    public static final String REPLICATION = LIBRARY_PREFIX + "replication";
     /// Begins the principal as which a durable node writes its replicas. The rest is a secret.
     public static final String APPLIER_PREFIX = LIBRARY_PREFIX + "applier/";
     /// The lock `NAME` is the named memory `lock/NAME` of [#LOCK_BYTES], also for a policy. Its first word is the latest fencing token.
@@ -39,7 +41,8 @@ public final class ReservedNames {
 
     /// A program may have given a structure any other name, and commands must not pass that by.
     public static boolean isInternal(NameEntry entry) {
-        return entry.name().startsWith(REPLICA_PREFIX) || catalogued(new Target(entry.kind(), entry.name())).isPresent();
+        return entry.name().startsWith(REPLICA_PREFIX) || entry.name().equals(REPLICATION)
+                || catalogued(new Target(entry.kind(), entry.name())).isPresent();
     }
 
     public static boolean isLock(String name, long lengthBytes) {

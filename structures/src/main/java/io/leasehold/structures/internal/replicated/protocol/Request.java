@@ -1,5 +1,6 @@
 package io.leasehold.structures.internal.replicated.protocol;
 
+import io.leasehold.lease.internal.names.ReservedNames;
 import io.leasehold.structures.ObjectType;
 import java.util.Arrays;
 import java.util.List;
@@ -10,7 +11,7 @@ import java.util.List;
 public record Request(long cluster, int group, Body body, Premise premise) {
     public static final String PROVIDER = "replication";
     /// The named memory that is the target of all calls.
-    public static final String TARGET = "leasehold/replication";
+    public static final String TARGET = ReservedNames.REPLICATION;
     private static final int VERSION = 1;
     private static final int WITH_PREMISE = 2;
     /// How a node of 0.3.0 or earlier refuses a request with a premise.
