@@ -101,7 +101,7 @@ final class TortureMain implements Callable<Integer> {
         }
     }
 
-    private int tortureReplicas(int count) throws IOException, InterruptedException {
+    private int tortureReplicas(int count) throws IOException {
         if (fault != Fault.NONE) {
             throw new CommandLine.ParameterException(spec.commandLine(), "--fault does not go with --replicas; see --mutant");
         }

@@ -5,18 +5,24 @@ import io.leasehold.rdma.Link;
 import java.util.EnumSet;
 import java.util.Set;
 
-/// What an operator does, or what befalls a deployment. [Operator] carries it out.
+/// What an operator does, or what befalls a deployment. An [Environment] carries it out.
 enum Action {
-    REBALANCE, DRAIN, DISCARD, REMOVE_MEMBER, DUMP_AND_RESTORE, COPY_AND_RESTORE, DESTROY, CONFIGURE, INSPECT,
-    RESTART, KILL, RESTART_ALL, PAUSE, CUT, STRANGER, WRONG_CLOCK, BUSY_SCHEDULER, INTERRUPTS, FULL_NODE;
+    REBALANCE, DRAIN, DISCARD, REMOVE_MEMBER, DUMP_AND_RESTORE, COPY_AND_RESTORE, DESTROY, CONFIGURE, INSPECT, RENEW, REVOKE,
+    RESTART, KILL, RESTART_ALL, PAUSE, CUT, STRANGER, WRONG_CLOCK, BUSY_SCHEDULER, INTERRUPTS, FULL_NODE, FULL_CACHE, BURST, CROWD,
+    ONE_WAY_CUT, BAD_DISK, POWER_LOSS;
 
     boolean suits(Plan.Deployment deployment) {
+        if (deployment.hasDisks() || compareTo(ONE_WAY_CUT) >= 0) {
+            return deployment.hasDisks() && compareTo(ONE_WAY_CUT) >= 0;
+        }
         return switch (this) {
             case REBALANCE, DRAIN, DISCARD -> deployment.nodes() > 1;
             case REMOVE_MEMBER -> deployment.isDurable() && deployment.nodes() > 1;
             case COPY_AND_RESTORE -> deployment.isDurable();
+            case RENEW, REVOKE -> deployment.isSecured();
             // Clients go by the majority of their list.
-            case STRANGER -> deployment.nodes() > 2 && deployment.link() == Link.TCP && !deployment.hasProcesses();
+            case STRANGER -> deployment.nodes() > 2 && deployment.link() == Link.TCP && !deployment.hasProcesses()
+                    && !deployment.isSecured();
             case WRONG_CLOCK -> deployment.isDurable() && deployment.nodes() > 2 && !deployment.hasProcesses();
             case PAUSE -> deployment.link() == Link.TCP || deployment.hasProcesses();
             case CUT -> deployment.link() == Link.TCP;
@@ -26,10 +32,23 @@ enum Action {
 
     /// Whether the manual allows both at once. All members must be restored from one backup.
     boolean goesWith(Action other) {
-        Set<Action> harmless = EnumSet.of(DESTROY, CONFIGURE, INSPECT, PAUSE, CUT, BUSY_SCHEDULER, INTERRUPTS);
+        Set<Action> harmless = EnumSet.of(DESTROY, CONFIGURE, INSPECT, PAUSE, CUT, BUSY_SCHEDULER, INTERRUPTS, BURST);
         return (this != COPY_AND_RESTORE || harmless.contains(other)) && (other != COPY_AND_RESTORE || harmless.contains(this))
                 && (this != STRANGER || harmless.contains(other)) && (other != STRANGER || harmless.contains(this))
-                && (this != WRONG_CLOCK || other != WRONG_CLOCK);
+                && (this != other || !EnumSet.of(WRONG_CLOCK, REVOKE, RENEW).contains(this)) && compareTo(ONE_WAY_CUT) < 0;
+    }
+
+    /// What the manual allows it to do to the calls of an application.
+    Set<Harm> harms() {
+        return switch (this) {
+            case REBALANCE, CONFIGURE, INSPECT, RENEW, WRONG_CLOCK, BUSY_SCHEDULER, FULL_CACHE -> Set.of();
+            case RESTART, KILL, PAUSE, CUT, ONE_WAY_CUT -> Set.of(Harm.ONE_NODE_AWAY);
+            case BURST -> Set.of(Harm.SHORTAGE);
+            case FULL_NODE, CROWD -> Set.of(Harm.SHORTAGE, Harm.OUTAGE);
+            case REVOKE -> Set.of(Harm.REFUSAL, Harm.OUTAGE);
+            case DRAIN, DISCARD, REMOVE_MEMBER, DUMP_AND_RESTORE, COPY_AND_RESTORE, DESTROY, RESTART_ALL, STRANGER, INTERRUPTS, BAD_DISK,
+                    POWER_LOSS -> Set.of(Harm.OUTAGE);
+        };
     }
 
     @Override

@@ -1,7 +1,6 @@
 package io.leasehold.trials.rehearsal;
 
 import io.leasehold.lease.LeaseException;
-import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.RemoteArena;
@@ -40,7 +39,7 @@ final class CellSubject extends Subject<CellSubject.Cells> {
 
     @Override
     int usersMax() {
-        return kind == Kind.REPLICATED_ARENA ? 1 : super.usersMax();
+        return kind == Kind.ARENA || kind == Kind.REPLICATED_ARENA ? 1 : super.usersMax();
     }
 
     @Override
@@ -51,6 +50,7 @@ final class CellSubject extends Subject<CellSubject.Cells> {
             case GRAPH -> of(client.graph(name, Codec.INT).replicas(replicas).timeout(timeout).open());
             case OBJECT -> of(client.object(name, new RowType()).replicas(replicas).timeout(timeout).open());
             case MEMORY -> of(client.memory(name, CELLS * Long.BYTES).replicas(replicas).timeout(timeout).open());
+            case ARENA -> of(client.arena().named(name).timeout(timeout).open());
             case REPLICATED_ARENA -> of(client.arena().named(name).replicas(replicas).open());
             default -> throw new IllegalArgumentException("a " + kind + " has no cells");
         };
@@ -96,7 +96,7 @@ final class CellSubject extends Subject<CellSubject.Cells> {
                 arena.flush();
             } catch (LeaseException e) {
                 // The page stays dirty, and a later flush stores it.
-                throw OutcomeUnknownException.of("a flush has failed", e);
+                throw new Change.InDoubt(e);
             }
         }, false, arena::close);
     }

@@ -1,6 +1,7 @@
 package io.leasehold.trials.rehearsal;
 
 import io.leasehold.lease.LeaseException;
+import java.util.Objects;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -11,6 +12,15 @@ final class Change {
     /// The user that has made it.
     final int author;
     private volatile boolean isRefused;
+
+    /// Wraps a failure after which the write may still take effect, whatever that says.
+    static final class InDoubt extends RuntimeException {
+        private static final long serialVersionUID = 1;
+
+        InDoubt(LeaseException cause) {
+            super(cause);
+        }
+    }
 
     Change(int author) {
         this.author = author;
@@ -33,6 +43,8 @@ final class Change {
         R result;
         try {
             result = write.get();
+        } catch (InDoubt e) {
+            throw (LeaseException) Objects.requireNonNull(e.getCause());
         } catch (RuntimeException e) {
             RuntimeException cause = Subject.unwrap(e);
             isRefused = cause instanceof LeaseException failure ? failure.effect() == LeaseException.Effect.NONE

@@ -13,7 +13,9 @@ import java.util.stream.Stream;
 import picocli.CommandLine;
 
 /// Runs the commands of `leasehold` in this JVM, since one of their own would take longer to start than most faults last. Thread-safe.
-record Commands(Consumer<String> diary) {
+///
+/// @param options what each command needs to be admitted
+record Commands(List<Object> options, Consumer<String> diary) {
     static final String MAIN = "io.leasehold.tools.LeaseholdMain";
     static final int USAGE = 2;
     static final int UNKNOWN = 6;
@@ -26,8 +28,8 @@ record Commands(Consumer<String> diary) {
 
     /// Interrupts the command after `patience`.
     int runUntil(Duration patience, List<String> nodes, Object... words) {
-        String[] line = Stream.concat(Stream.of(words), Stream.of("--node", String.join(",", nodes))).map(Object::toString)
-                .toArray(String[]::new);
+        String[] line = Stream.of(List.of(words), List.of("--node", String.join(",", nodes)), options).flatMap(List::stream)
+                .map(Object::toString).toArray(String[]::new);
         StringWriter errors = new StringWriter();
         Span span = new Span();
         FutureTask<Integer> command = new FutureTask<>(() -> ((CommandLine) Hidden.call(MAIN, "commandLineFor", (Object) line))

@@ -3,6 +3,8 @@ package io.leasehold.trials.rehearsal;
 import com.google.common.collect.Lists;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.Job;
+import io.leasehold.structures.JobWorker;
+import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.RemoteWorkQueue;
 import io.leasehold.structures.WorkQueueBuilder;
 import java.time.Duration;
@@ -15,6 +17,7 @@ import java.util.stream.Stream;
 /// A work queue.
 final class JobSubject extends Subject<RemoteWorkQueue<String>> {
     private static final List<Duration> DELAYS = List.of(Duration.ZERO, Duration.ZERO, Duration.ofMillis(200), Duration.ofHours(1));
+    private static final long HANDLING_NANOS = 30_000_000;
 
     private final Parcels parcels = new Parcels(upheavals);
     private final boolean recreates;
@@ -43,6 +46,10 @@ final class JobSubject extends Subject<RemoteWorkQueue<String>> {
             Duration delay = DELAYS.get(user.random().nextInt(DELAYS.size()));
             List<Long> ids = Stream.generate(Subject::nextVersion).limit(user.random().nextInt(1, 4)).toList();
             parcels.add(user.number(), ids, delay).run(() -> queue.addAll(Lists.transform(ids, id -> text(0, id, user.random())), delay));
+        } else if (draw < 48) {
+            cancel(queue, user);
+        } else if (draw < 50) {
+            work(user);
         } else if (draw < 90) {
             settle(queue.receive(user.random().nextInt(1, 5), Duration.ofMillis(user.random().nextInt(20))), begin, user);
         } else if (draw < 96) {
@@ -51,6 +58,36 @@ final class JobSubject extends Subject<RemoteWorkQueue<String>> {
             long _ = queue.redriveAll();
         } else {
             expectRefusal(() -> queue.add(text(0, nextVersion(), TOO_LONG)));
+        }
+    }
+
+    private void cancel(RemoteWorkQueue<String> queue, User user) {
+        long version = nextVersion();
+        long id = parcels.add(user.number(), List.of(version), Duration.ZERO).run(() -> queue.submit(text(0, version, 10)), _ -> true);
+        boolean _ = parcels.end(version, new Change(user.number())).run(() -> queue.cancel(id), isCancelled -> isCancelled);
+    }
+
+    /// Runs a worker in a client of its own, which closes while jobs may be running.
+    private void work(User user) {
+        long begin = Span.now();
+        try (Leasehold own = user.client().existingOnly()) {
+            RemoteWorkQueue<String> other = own.workQueue(name, Codec.UTF_8).timeout(timeout).open();
+            JobWorker _ = own.workQueue(name, Codec.UTF_8).timeout(timeout).open().work(2, job -> {
+                long version = versionOf(0, job.value());
+                try {
+                    parcels.deliver(version, begin);
+                    LockSupport.parkNanos(HANDLING_NANOS);
+                    Object _ = other.counts();
+                } catch (AssertionError | IllegalStateException e) {
+                    complaint = new AssertionError("a worker's handler has failed: " + e, e);
+                }
+                if (version % 5 == 0) {
+                    throw new CallbackFailure();
+                }
+                // A worker does not say whether its acknowledgement has counted.
+                parcels.end(version, new Change(user.number()));
+            });
+            LockSupport.parkNanos(user.random().nextLong(10 * HANDLING_NANOS));
         }
     }
 

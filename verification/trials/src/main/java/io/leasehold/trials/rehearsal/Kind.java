@@ -4,20 +4,25 @@ import com.google.common.base.Ascii;
 
 /// The kinds of structure that a seed draws from.
 enum Kind {
-    MAP, CACHE, QUEUE, WORK_QUEUE, COUNTER, LOCK, SORTED_MAP, PRIORITY_QUEUE, GRAPH, OBJECT, MEMORY, REPLICATED_ARENA;
+    MAP, CACHE, QUEUE, WORK_QUEUE, COUNTER, LOCK, ARENA, SORTED_MAP, PRIORITY_QUEUE, GRAPH, OBJECT, MEMORY, REPLICATED_ARENA;
 
     boolean needsReplicas() {
         return compareTo(SORTED_MAP) >= 0;
     }
 
+    boolean mayHaveReplicas() {
+        return this != CACHE && this != ARENA;
+    }
+
     Subject<?> create(Subject.Setting setting) {
         return switch (this) {
-            case MAP, CACHE, SORTED_MAP -> new MapSubject(setting, this);
-            case QUEUE -> new QueueSubject(setting);
+            case MAP -> setting.random().nextInt(4) == 0 ? new ExpirySubject(setting) : new MapSubject(setting, this);
+            case CACHE, SORTED_MAP -> new MapSubject(setting, this);
+            case QUEUE -> setting.random().nextInt(5) == 0 ? new IdleQueueSubject(setting) : new QueueSubject(setting);
             case WORK_QUEUE -> new JobSubject(setting);
             case COUNTER -> new CounterSubject(setting);
             case LOCK -> new LockSubject(setting);
-            case PRIORITY_QUEUE, GRAPH, OBJECT, MEMORY, REPLICATED_ARENA -> new CellSubject(setting, this);
+            case PRIORITY_QUEUE, GRAPH, OBJECT, MEMORY, ARENA, REPLICATED_ARENA -> new CellSubject(setting, this);
         };
     }
 

@@ -35,7 +35,7 @@ final class MapSubject extends Subject<MapUse<?>> {
         hasEvents = kind == Kind.CACHE || (kind == Kind.MAP && random.nextBoolean());
         isEvolving = random.nextInt(5) == 0;
         recreates = replicas == 0 && random.nextBoolean();
-        partitions = setting.nodes() > 1 || replicas > 0 ? random.nextInt(5) : 0;
+        partitions = setting.mayHavePartitions() ? random.nextInt(5) : 0;
         ways = random.ints(Plan.USERS, 0, 5).boxed().toList();
         changesSettings = random.nextInt(4) == 0;
         isSmall = random.nextBoolean();

@@ -107,7 +107,7 @@ final class MapUse<V> implements AutoCloseable {
     private void change(int key) {
         long version = Subject.nextVersion();
         V fresh = value(key, version, null);
-        switch (random.nextInt(9)) {
+        switch (random.nextInt(14)) {
             case 0, 1 -> swap(key, version, () -> map.put(key, fresh), _ -> true);
             case 2 -> swap(key, version, () -> map.putIfAbsent(key, fresh), Objects::isNull);
             case 3 -> swap(key, version, () -> map.replace(key, fresh), Objects::nonNull);
@@ -115,6 +115,25 @@ final class MapUse<V> implements AutoCloseable {
             case 5 -> write(key, version).run(() -> map.compute(key, (_, previous) -> release.of(release.textOf(fresh), previous)));
             case 6 -> write(key, Register.ABSENT).run(() -> map.compute(key, (_, _) -> null));
             case 7 -> write(key, Register.ABSENT).run(() -> map.keySet().remove(key));
+            case 8 -> write(key, version).run(() -> map.merge(key, fresh, (previous, _) -> release.of(release.textOf(fresh), previous)));
+            case 9 -> write(key, version).<@Nullable V>run(
+                    () -> map.computeIfPresent(key, (_, previous) -> release.of(release.textOf(fresh), previous)), Objects::nonNull);
+            case 10 -> {
+                Change change = write(key, version);
+                V result = change.run(() -> map.computeIfAbsent(key, _ -> fresh), value -> versionOf(key, value) == version);
+                check(key, result, change.span.begin, null);
+            }
+            case 11 -> Optional.ofNullable(read(key, () -> map.get(key))).ifPresent(seen -> {
+                Change change = write(key, Register.ABSENT);
+                if (change.run(() -> map.remove(key, seen), isRemoved -> isRemoved)) {
+                    check(key, seen, change.span.begin, change);
+                }
+            });
+            case 12 -> {
+                if (map.size() < 0 || (!map.containsKey(key) && map.containsValue(fresh))) {
+                    throw new AssertionError("the map has a negative size, or a value that nobody has written");
+                }
+            }
             default -> Optional.ofNullable(read(key, () -> map.get(key))).ifPresent(seen -> {
                 Change change = write(key, version);
                 if (change.run(() -> map.replace(key, seen, value(key, version, seen)), isSet -> isSet)) {
@@ -216,15 +235,23 @@ final class MapUse<V> implements AutoCloseable {
     private void load(RemoteCache<Integer, V> from, int key) {
         long pauseNanos = random.nextLong(user.chance(10) ? 100_000_000 : 5_000_000);
         boolean isTooLong = user.chance(100);
+        boolean fails = user.chance(30);
+        long begin = Span.now();
         V value = read(key, () -> {
             try {
                 return from.get(key, _ -> {
                     long version = Subject.nextVersion();
                     subject.register.load(user.number(), key, version);
                     LockSupport.parkNanos(pauseNanos);
+                    if (fails) {
+                        throw new Subject.CallbackFailure();
+                    }
                     return isTooLong ? release.of(subject.text(key, version, Subject.TOO_LONG), null) : value(key, version, null);
                 });
             } catch (LeaseException e) {
+                if (subject.excuses.covers(Harm.REFUSAL, begin)) {
+                    throw e;
+                }
                 throw new AssertionError("a read with a loader has failed", e);
             }
         });

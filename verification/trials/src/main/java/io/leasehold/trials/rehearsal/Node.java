@@ -5,6 +5,7 @@ import io.leasehold.lease.DurableNode;
 import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.NodeSettings;
+import io.leasehold.lease.WatchedPolicy;
 import io.leasehold.rdma.Link;
 import io.leasehold.testkit.Await;
 import io.leasehold.testsupport.Jvm;
@@ -21,16 +22,20 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// A node at a fixed address, in this JVM or in a process of its own. Over TCP all others reach it through a relay. Thread-safe.
 final class Node implements AutoCloseable {
+    private static final int DESCRIPTORS = 512;
+
     final int number;
     final Path directory;
     /// How far its wall clock is ahead, if it is durable and in this JVM.
     volatile Duration skew = Duration.ZERO;
 
     private final Plan.Deployment deployment;
+    private final Optional<Credentials> credentials;
     private final int port;
     private final @Nullable Relay relay;
     private @Nullable Running running;
@@ -41,13 +46,15 @@ final class Node implements AutoCloseable {
 
     private Node(Node former, Path directory) {
         deployment = former.deployment;
+        credentials = former.credentials;
         number = former.number;
         port = former.port;
         relay = null;
         this.directory = directory;
     }
 
-    Node(Plan.Deployment deployment, int number, Path directory) throws IOException {
+    Node(Plan.Deployment deployment, Optional<Credentials> credentials, int number, Path directory) throws IOException {
+        this.credentials = credentials;
         this.deployment = deployment;
         this.number = number;
         this.directory = directory;
@@ -57,6 +64,11 @@ final class Node implements AutoCloseable {
 
     String address() {
         return relay != null ? relay.address() : "127.0.0.1:" + port;
+    }
+
+    /// The port at which it listens.
+    int port() {
+        return port;
     }
 
     /// Another node at the same port, to which this one's address then leads too.
@@ -79,26 +91,40 @@ final class Node implements AutoCloseable {
 
     private Running startHere(List<String> members) {
         NodeOptions usual = NodeOptions.ofMemory((long) deployment.mebibytes() << 20);
-        NodeOptions options = usual.withNode(number)
-                .withDevice(usual.device().withAddress("127.0.0.1", port).withLinks(deployment.link(), Link.TCP));
-        NodeSettings settings = NodeSettings.builder().advertise(members.get(number)).build();
+        Optional<WatchedPolicy> policy = credentials.map(Credentials::policy).map(WatchedPolicy::of);
+        NodeOptions options = policy.map(usual::withPolicy).orElse(usual).withNode(number)
+                .withDevice(usual.device().withAddress("127.0.0.1", port).withLinks(deployment.link(), Link.TCP, Link.LOCAL));
+        NodeSettings.Builder builder = NodeSettings.builder().advertise(members.get(number));
+        NodeSettings settings = credentials.map(Credentials::ofNode).map(builder::tls).orElse(builder).build();
         if (!deployment.isDurable()) {
             MemoryNode node = MemoryNode.start(options, settings);
-            return new Running(() -> false, _ -> node.close(), null);
+            return new Running(() -> false, _ -> {
+                node.close();
+                policy.ifPresent(WatchedPolicy::close);
+            }, null);
         }
         // The API has no way to give a node a wrong clock.
         InstantSource clock = () -> Instant.now().plus(skew);
         DurableNode node = (DurableNode) Hidden.call("io.leasehold.replication.ReplicationNode", "start", options, settings, directory,
                 members, clock, new SecureRandom());
-        return new Running(node.whenEnded()::isDone, _ -> node.close(), null);
+        return new Running(node.whenEnded()::isDone, _ -> {
+            node.close();
+            policy.ifPresent(WatchedPolicy::close);
+        }, null);
     }
 
     private Running startProcess(List<String> members) throws IOException {
-        Jvm jvm = Jvm.of(Commands.MAIN).shortLived().options("-Xmx192m", "--sun-misc-unsafe-memory-access=allow").arguments(List.of("node",
-                "--memory", deployment.mebibytes() + "m", "--node", number, "--port", port, "--until-stdin-closes"));
+        Jvm jvm = Jvm.of(Commands.MAIN).shortLived()
+                .options("-Xmx192m", "-XX:+ExitOnOutOfMemoryError", "--sun-misc-unsafe-memory-access=allow")
+                .arguments(List.of("node", "--memory", deployment.mebibytes() + "m", "--node", number, "--port", port,
+                        "--until-stdin-closes"));
         jvm = deployment.isDurable() ? jvm.arguments(List.of("--data", directory, "--members", String.join(",", members)))
                 : jvm.arguments("--advertise", members.get(number));
-        Process process = jvm.builder().redirectError(ProcessBuilder.Redirect.appendTo(Path.of(directory + ".log").toFile())).start();
+        jvm = jvm.arguments(credentials.map(Credentials::optionsOfNode).orElse(List.of()));
+        List<String> command = Stream.concat(Stream.of("sh", "-c", "ulimit -n " + DESCRIPTORS + " && exec \"$@\"", "node"),
+                jvm.command().stream()).toList();
+        Process process = new ProcessBuilder(command)
+                .redirectError(ProcessBuilder.Redirect.appendTo(Path.of(directory + ".log").toFile())).start();
         if (process.inputReader().readLine() == null) {
             throw new IOException("node " + number + " does not start; see its log");
         }

@@ -14,12 +14,21 @@ record Plan(long seed, Deployment deployment, List<Structure> structures, List<L
     /// Of each structure. The odd ones are of the new release, and have the second client.
     static final int USERS = 4;
 
-    /// @param hasProcesses whether the nodes run in JVMs of their own, with a small Java heap
-    record Deployment(int nodes, boolean isDurable, boolean hasProcesses, Link link, int mebibytes) {
+    /// @param hasProcesses whether the nodes run in JVMs of their own, with a small Java heap and few file descriptors
+    /// @param isSecured whether they have TLS, tokens, a policy and quotas
+    /// @param hasDisks whether they are those of the replicated torture, with simulated disks and a route from each to each
+    record Deployment(int nodes, boolean isDurable, boolean hasProcesses, Link link, int mebibytes, boolean isSecured, boolean hasDisks) {
+        static Deployment draw(RandomGenerator random) {
+            return random.nextInt(20) == 0 ? new Deployment(3, true, true, Link.TCP, 64, false, true)
+                    : new Deployment(pick(List.of(1, 1, 2, 3, 3, 3, 4), random), random.nextBoolean(), random.nextInt(6) == 0,
+                            random.nextInt(4) == 0 ? Link.SHARED_MEMORY : Link.TCP, pick(List.of(32, 64), random), random.nextInt(6) == 0,
+                            false);
+        }
+
         @Override
         public String toString() {
-            return nodes + (isDurable ? " durable" : " volatile") + (hasProcesses ? " processes" : " nodes")
-                    + " of " + mebibytes + " MiB by " + link;
+            return nodes + (isSecured ? " secured" : "") + (isDurable ? " durable" : " volatile") + (hasProcesses ? " processes" : " nodes")
+                    + " of " + mebibytes + " MiB by " + link + (hasDisks ? " on simulated disks" : "");
         }
     }
 
@@ -41,24 +50,32 @@ record Plan(long seed, Deployment deployment, List<Structure> structures, List<L
 
     static Plan draw(long seed) {
         RandomGenerator random = new SplittableRandom(seed);
-        Deployment deployment = new Deployment(pick(List.of(1, 2, 3, 3, 3, 4), random), random.nextBoolean(), random.nextInt(10) == 0,
-                random.nextInt(4) == 0 ? Link.SHARED_MEMORY : Link.TCP, pick(List.of(32, 64), random));
+        Deployment deployment = Deployment.draw(random);
         List<Kind> kinds = Stream.concat(Stream.of(Kind.MAP, Kind.MAP, Kind.CACHE, Kind.QUEUE, Kind.WORK_QUEUE), Stream.of(Kind.values()))
                 .filter(kind -> deployment.isDurable || !kind.needsReplicas()).toList();
-        List<Structure> structures = IntStream.range(0, random.nextInt(1, 5)).mapToObj(number -> {
-            Kind kind = pick(kinds, random);
-            boolean isReplicated = deployment.isDurable && kind != Kind.CACHE && (kind.needsReplicas() || random.nextInt(4) > 0);
-            return new Structure(kind, kind + "-" + number, isReplicated ? random.nextInt(1, Math.min(3, deployment.nodes) + 1) : 0,
-                    random.nextLong());
-        }).toList();
-        List<Action> actions = Stream.of(Action.values()).filter(action -> action.suits(deployment)).toList();
-        List<List<Step>> scenes = Stream.generate(() -> drawScene(actions, random)).limit(random.nextInt(2, 5)).toList();
+        // A few structures are busy enough to race, and many let each action meet most kinds.
+        List<Structure> structures = IntStream.range(0, random.nextBoolean() ? random.nextInt(1, 4) : random.nextInt(5, 12))
+                .mapToObj(number -> drawStructure(pick(kinds, random), number, deployment, random)).toList();
+        List<Action> suitable = Stream.of(Action.values()).filter(action -> action.suits(deployment)).toList();
+        List<Action> actions = Stream.generate(() -> pick(suitable, random)).limit(random.nextInt(1, 6)).toList();
+        List<List<Step>> scenes = Stream.generate(() -> drawScene(actions, random)).limit(random.nextInt(2, 6)).toList();
         return new Plan(seed, deployment, structures, scenes);
+    }
+
+    private static Structure drawStructure(Kind kind, int number, Deployment deployment, RandomGenerator random) {
+        boolean isReplicated = deployment.isDurable && kind.mayHaveReplicas()
+                && (kind.needsReplicas() || kind == Kind.LOCK || random.nextInt(4) > 0);
+        int most = Math.min(3, deployment.nodes);
+        int replicas = deployment.hasDisks || kind == Kind.LOCK || random.nextBoolean() ? most : random.nextInt(1, most + 1);
+        long seed = random.nextLong();
+        // A policy gives names like the library's only to an administrator.
+        String prefix = seed % 8 != 0 ? "" : deployment.isSecured ? "\u00fc b@" : "leasehold/";
+        return new Structure(kind, prefix + kind + "-" + number, isReplicated ? replicas : 0, seed);
     }
 
     private static List<Step> drawScene(List<Action> actions, RandomGenerator random) {
         Step first = new Step(pick(actions, random), random.nextLong());
-        Step second = new Step(random.nextInt(4) == 0 ? first.action : pick(actions, random), random.nextLong());
+        Step second = new Step(pick(actions, random), random.nextLong());
         return random.nextBoolean() && first.action.goesWith(second.action) ? List.of(first, second) : List.of(first);
     }
 

@@ -1,5 +1,7 @@
 package io.leasehold.trials.rehearsal;
 
+import com.google.common.collect.Lists;
+import io.leasehold.lease.LeaseException;
 import io.leasehold.structures.AccessPath;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.Delivery;
@@ -9,10 +11,14 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// A queue with either delivery.
 final class QueueSubject extends Subject<RemoteQueue<String>> {
@@ -48,7 +54,7 @@ final class QueueSubject extends Subject<RemoteQueue<String>> {
     @Override
     void use(RemoteQueue<String> queue, User user) throws InterruptedException {
         long id = nextVersion();
-        switch (user.random().nextInt(12)) {
+        switch (user.random().nextInt(16)) {
             case 0, 1, 2, 3 -> parcels.add(user.number(), List.of(id), Duration.ZERO)
                     .run(() -> queue.offer(text(0, id, user.random())), isAdded -> isAdded);
             case 4 -> parcels.add(user.number(), List.of(id), Duration.ZERO)
@@ -59,6 +65,17 @@ final class QueueSubject extends Subject<RemoteQueue<String>> {
                 return taken;
             });
             case 6 -> take(user, 1, () -> Stream.ofNullable(queue.poll()).toList());
+            case 12 -> offerPatiently(queue, user, id);
+            case 13 -> {
+                List<Long> ids = List.of(id, nextVersion());
+                // A small queue might fill up midway.
+                if (capacity > BATCH * BATCH && !isCapped) {
+                    parcels.add(user.number(), ids, Duration.ZERO)
+                            .run(() -> queue.addAll(Lists.transform(ids, one -> text(0, one, 10))));
+                }
+            }
+            case 14 -> take(user, 1, () -> Stream.ofNullable(interruptibly(() -> queue.poll(50, TimeUnit.MILLISECONDS))).toList());
+            case 15 -> take(user, BATCH, () -> drainInPieces(queue));
             case 7 -> {
                 long begin = Span.now();
                 Optional.ofNullable(queue.peek()).ifPresent(text -> parcels.see(versionOf(0, text), begin));
@@ -70,6 +87,45 @@ final class QueueSubject extends Subject<RemoteQueue<String>> {
                     take(user, 1, () -> Stream.ofNullable(queue.async().poll().join()).toList());
                 }
             }
+        }
+    }
+
+    /// The target is full after one element, and the next call must get those that it has refused.
+    private static List<String> drainInPieces(RemoteQueue<String> queue) {
+        List<String> taken = new ArrayList<>();
+        for (boolean isRefused = true; isRefused && taken.size() < BATCH;) {
+            Queue<String> small = new ArrayBlockingQueue<>(1);
+            try {
+                queue.drainTo(small, BATCH - taken.size());
+                isRefused = false;
+            } catch (IllegalStateException e) {
+                if (small.isEmpty()) {
+                    throw e;
+                }
+            } catch (LeaseException e) {
+                throw new Change.InDoubt(e);
+            }
+            taken.addAll(small);
+        }
+        return taken;
+    }
+
+    private void offerPatiently(RemoteQueue<String> queue, User user, long id) {
+        boolean _ = parcels.add(user.number(), List.of(id), Duration.ZERO).run(
+                () -> Boolean.TRUE.equals(interruptibly(() -> queue.offer(text(0, id, user.random()), 50, TimeUnit.MILLISECONDS))),
+                isAdded -> isAdded);
+    }
+
+    private interface Blocking<T> {
+        @Nullable T call() throws InterruptedException;
+    }
+
+    /// A call that throws [InterruptedException] has had no effect.
+    private static <T> @Nullable T interruptibly(Blocking<T> blocking) {
+        try {
+            return blocking.call();
+        } catch (InterruptedException _) {
+            return null;
         }
     }
 

@@ -82,7 +82,7 @@ final class RehearseMain implements Callable<Integer> {
         LOG.addHandler(log);
         Optional<String> failure;
         try {
-            failure = new Rehearsal(plan, isVerbose ? this::print : _ -> { }).run(root, counts);
+            failure = Rehearsal.run(plan, root, counts, isVerbose ? this::print : _ -> { });
         } finally {
             LOG.removeHandler(log);
             log.close();
@@ -90,7 +90,7 @@ final class RehearseMain implements Callable<Integer> {
         if (failure.isEmpty()) {
             Site.delete(root);
         }
-        return failure.map(text -> text + "  the log and the nodes' files are in " + root);
+        return failure.map(text -> text + "\n  the log and the nodes' files are in " + root);
     }
 
     /// Threads race, so a shorter plan that passes once may still have the fault.

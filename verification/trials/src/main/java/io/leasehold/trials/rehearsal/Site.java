@@ -19,6 +19,7 @@ import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -28,7 +29,7 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/// The nodes of a run, and the way back to a whole cluster after each scene. Thread-safe.
+/// The nodes of a run, and the ways to reach them. Thread-safe.
 final class Site implements AutoCloseable {
     /// Only a hang takes this long.
     static final Duration HANG = Duration.ofSeconds(60);
@@ -37,6 +38,7 @@ final class Site implements AutoCloseable {
     final Path root;
     final List<Node> nodes = new ArrayList<>();
     final Commands commands;
+    final Optional<Credentials> credentials;
     /// The nodes that a command has tried to take out of the cluster.
     final Set<Node> leaving = ConcurrentHashMap.newKeySet();
     private final List<Leasehold> clients = new CopyOnWriteArrayList<>();
@@ -44,9 +46,10 @@ final class Site implements AutoCloseable {
     Site(Plan.Deployment deployment, Path root, Consumer<String> diary) throws IOException {
         this.deployment = deployment;
         this.root = root;
-        commands = new Commands(diary);
+        credentials = deployment.isSecured() ? Optional.of(new Credentials(root, deployment.mebibytes())) : Optional.empty();
+        commands = new Commands(credentials.map(Credentials::optionsOfCommand).orElse(List.of()), diary);
         for (int number = 0; number < deployment.nodes(); number++) {
-            nodes.add(new Node(deployment, number, root.resolve("node-" + number)));
+            nodes.add(new Node(deployment, credentials, number, root.resolve("node-" + number)));
         }
     }
 
@@ -70,13 +73,15 @@ final class Site implements AutoCloseable {
     }
 
     /// A client that closes with the site.
-    Leasehold connect() {
-        return connect(addresses());
+    Leasehold connect(String principal) {
+        return connect(principal, addresses());
     }
 
-    Leasehold connect(List<String> some) {
-        Leasehold client = Leasehold.builder().nodes(String.join(",", some)).lazy()
-                .options(SessionOptions.defaults().withDevice(DeviceOptions.soft().withLinks(deployment.link()))).connect();
+    Leasehold connect(String principal, List<String> some) {
+        Leasehold.Builder builder = Leasehold.builder().nodes(String.join(",", some)).lazy()
+                .options(SessionOptions.defaults().withDevice(DeviceOptions.soft().withLinks(deployment.link())));
+        Leasehold client = credentials.map(files -> builder.tls(files.ofClient(principal))).orElseGet(() -> builder.principal(principal))
+                .connect();
         clients.add(client);
         return client;
     }
@@ -118,6 +123,11 @@ final class Site implements AutoCloseable {
         }
     }
 
+    /// Lets the users work.
+    static void pass(Duration time) {
+        Uninterruptibles.sleepUninterruptibly(time);
+    }
+
     static void delete(Path directory) throws IOException {
         if (Files.exists(directory)) {
             MoreFiles.deleteRecursively(directory, RecursiveDeleteOption.ALLOW_INSECURE);
@@ -133,9 +143,18 @@ final class Site implements AutoCloseable {
         }
     }
 
+    /// Closes a client whose arenas may be unable to flush, since the run has been aborted.
+    static void abandon(Leasehold client) {
+        try {
+            client.close();
+        } catch (LeaseException _) {
+            // The run has its finding.
+        }
+    }
+
     @Override
     public void close() {
-        clients.forEach(Leasehold::close);
+        clients.forEach(Site::abandon);
         nodes.parallelStream().forEach(Node::close);
     }
 }

@@ -2,6 +2,8 @@ package io.leasehold.trials.rehearsal;
 
 import com.google.common.base.Ascii;
 import com.google.common.base.Splitter;
+import io.leasehold.lease.AccessDeniedException;
+import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.LeaseExpiredException;
 import io.leasehold.lease.NoSuchNameException;
@@ -27,6 +29,8 @@ import org.jspecify.annotations.Nullable;
 abstract class Subject<H extends AutoCloseable> {
     /// More than an entry of a cache or a job may have.
     static final int TOO_LONG = (1 << 20) + 1;
+    /// A call with this timeout fails only if the schedule excuses it.
+    static final Duration PATIENT = Duration.ofSeconds(10);
     private static final long RETRY_NANOS = 20_000_000;
     /// No two writes of a process have the same, so a value from another structure or run shows at once.
     private static final AtomicLong VERSIONS = new AtomicLong();
@@ -35,15 +39,18 @@ abstract class Subject<H extends AutoCloseable> {
     /// 0 if it is unreplicated.
     final int replicas;
     final Duration timeout;
+    final Excuses excuses;
     final List<Upheaval> upheavals = new CopyOnWriteArrayList<>();
     final List<Thread> threads = new CopyOnWriteArrayList<>();
     final LongAdder operations = new LongAdder();
     /// What a callback has found, which cannot throw to a user.
     volatile @Nullable AssertionError complaint;
     volatile @Nullable RuntimeException lastFailure;
+    /// Whether the operator may have given it a capacity.
+    volatile boolean isCapped;
 
     /// What all kinds draw.
-    record Setting(String name, int nodes, int replicas, Duration timeout, RandomGenerator random) {
+    record Setting(String name, boolean mayHavePartitions, int replicas, Duration timeout, Excuses excuses, RandomGenerator random) {
     }
 
     /// One thread of an application.
@@ -55,10 +62,16 @@ abstract class Subject<H extends AutoCloseable> {
         }
     }
 
+    /// What a function of the application throws on purpose.
+    static final class CallbackFailure extends RuntimeException {
+        private static final long serialVersionUID = 1;
+    }
+
     Subject(Setting setting) {
         name = setting.name;
         replicas = setting.replicas;
         timeout = setting.timeout;
+        excuses = setting.excuses;
     }
 
     abstract H open(User user);
@@ -90,7 +103,7 @@ abstract class Subject<H extends AutoCloseable> {
     }
 
     String text(int key, long version, int length) {
-        return name + "/" + key + "/" + version + "/" + length + "/" + String.valueOf((char) ('a' + version % 26)).repeat(length);
+        return name + "|" + key + "|" + version + "|" + length + "|" + String.valueOf((char) ('a' + version % 26)).repeat(length);
     }
 
     /// The version of a [#text].
@@ -98,7 +111,7 @@ abstract class Subject<H extends AutoCloseable> {
         if (text == null) {
             return Register.ABSENT;
         }
-        List<String> parts = Splitter.on('/').limit(5).splitToList(text);
+        List<String> parts = Splitter.on('|').limit(5).splitToList(text);
         if (parts.size() < 5 || !text.equals(text(key, Long.parseLong(parts.get(2)), Integer.parseInt(parts.get(3))))) {
             throw new AssertionError("key " + key + " has a foreign or damaged value: " + Ascii.truncate(text, 80, "..."));
         }
@@ -127,16 +140,17 @@ abstract class Subject<H extends AutoCloseable> {
         for (boolean isDone = false; !isDone && complaint == null;) {
             boolean isLast = isOver.getAsBoolean();
             boolean closes = opensOften && user.chance(3);
+            long begin = Span.now();
             try {
                 handle = handle != null ? handle : open(user);
                 use(handle, user);
                 operations.increment();
                 isDone = isLast;
                 LockSupport.parkNanos(user.random.nextLong(paceNanos));
-            } catch (InterruptedException _) {
+            } catch (InterruptedException | CallbackFailure _) {
                 // The next call begins afresh.
             } catch (RuntimeException e) {
-                boolean isGone = !(e instanceof CancellationException && Thread.interrupted()) && judge(unwrap(e));
+                boolean isGone = !(e instanceof CancellationException && Thread.interrupted()) && judge(unwrap(e), begin);
                 // An old handle is most dangerous once it has failed, so some users go on with theirs for a while.
                 closes |= isGone && !recreates() && user.chance(3);
                 isDone = isLast && isGone && replicas == 0 && !recreates();
@@ -152,35 +166,50 @@ abstract class Subject<H extends AutoCloseable> {
     }
 
     private void close(H handle) {
+        long begin = Span.now();
         try {
             handle.close();
         } catch (RuntimeException e) {
-            boolean _ = judge(unwrap(e));
+            boolean _ = judge(unwrap(e), begin);
         } catch (Exception e) {
             throw new AssertionError("a handle cannot be closed", e);
         }
     }
 
     /// Returns whether the failure says that the handle is of no further use, and throws it unless the schedule explains it.
-    boolean judge(RuntimeException failure) {
-        boolean isGone = failure instanceof NoSuchNameException || failure instanceof NodeRestartedException;
-        if (!(failure instanceof LeaseException) || (isGone && upheavals.isEmpty())) {
-            throw failure;
+    private boolean judge(RuntimeException failure, long begin) {
+        boolean isExcused = switch (failure) {
+            case NoSuchNameException _, NodeRestartedException _ -> !upheavals.isEmpty();
+            case AccessDeniedException _ -> excuses.covers(Harm.REFUSAL, begin);
+            case CapacityException _ -> isCapped || excuses.covers(Harm.SHORTAGE, begin);
+            case LeaseExpiredException _ -> !upheavals.isEmpty() || mayBeAway(begin);
+            case LeaseException _ -> timeout.compareTo(PATIENT) < 0 || mayBeAway(begin) || (replicas == 0 && !upheavals.isEmpty());
+            default -> false;
+        };
+        if (!isExcused) {
+            throw new AssertionError(failure + ", which the schedule does not explain, in a call from " + Span.seconds(begin), failure);
         }
-        return isGone || failure instanceof LeaseExpiredException;
+        return failure instanceof NoSuchNameException || failure instanceof NodeRestartedException
+                || failure instanceof LeaseExpiredException;
+    }
+
+    /// Whether it may have been out of reach at some time since `begin`.
+    final boolean mayBeAway(long begin) {
+        return excuses.covers(Harm.OUTAGE, begin) || (replicas < 3 && excuses.covers(Harm.ONE_NODE_AWAY, begin));
     }
 
     /// Reads all that it holds through a new handle. What a restart has left in part is destroyed first, as the manual says.
     final void checkAll(User user) {
         Await.until(Site.HANG, name + " can be read", () -> {
             H handle = null;
+            long begin = Span.now();
             try {
                 handle = open(user);
                 checkAll(handle, user);
                 return true;
             } catch (RuntimeException e) {
                 lastFailure = e;
-                if (judge(unwrap(e)) && replicas == 0 && !recreates()) {
+                if (judge(unwrap(e), begin) && replicas == 0 && !recreates()) {
                     destroy(user.client());
                 }
                 return false;

@@ -143,7 +143,8 @@ final class MapWorkload implements Workload {
     }
 
     /// Checks that the keys of all rounds have kept their values through the later ones.
-    void checkAllRounds() {
+    @Override
+    public void checkAllRounds() {
         List<Operation> operations = new ArrayList<>(settled);
         settled.stream().map(Operation::object).distinct().map(this::read).forEach(operations::add);
         Linearizability.checkEach(operations, Specification.MAP_ENTRY);

@@ -249,12 +249,13 @@ final class Nodes implements AutoCloseable {
         return Objects.requireNonNull(last.get());
     }
 
-    /// Waits until all nodes are voters of the catalogue and of the structures' group, and follow their leaders.
+    /// Waits until all nodes are voters of the catalogue, of the structures' group and of any other, and follow their leaders.
     ///
     /// @return the leader of the structures' group
     int awaitWhole() {
         return leader(awaitMembers("all replicas have caught up", list -> list.size() == count && leader(list) >= 0
-                && list.stream().allMatch(member -> member.state() == Members.State.ACTIVE && member.replicas().size() == GROUP + 1
+                && list.stream().allMatch(member -> member.state() == Members.State.ACTIVE && member.replicas().size() > GROUP
+                        && member.replicas().size() == list.getFirst().replicas().size()
                         && member.replicas().stream()
                                 .allMatch(one -> one.voters().size() == count && one.leader() >= 0 && one.lag() < LAG_MAX))));
     }

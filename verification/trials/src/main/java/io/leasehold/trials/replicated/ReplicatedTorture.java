@@ -1,9 +1,12 @@
 package io.leasehold.trials.replicated;
 
 import com.google.common.base.Preconditions;
-import com.google.common.base.Throwables;
 import com.google.common.io.MoreFiles;
 import com.google.common.io.RecursiveDeleteOption;
+import io.leasehold.structures.Leasehold;
+import io.leasehold.trials.driver.Harness;
+import io.leasehold.trials.driver.Journal;
+import io.leasehold.trials.driver.TrialDriver;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,19 +22,23 @@ import java.util.logging.Logger;
 import java.util.stream.Stream;
 
 /// Strikes a durable cluster once in each round while clients work, and checks after each what they were told. The first failure ends it.
-public final class ReplicatedTorture {
+public final class ReplicatedTorture implements Harness<Strike>, AutoCloseable {
     private static final int OPERATIONS_BEFORE_MAX = 6;
     private static final int ROUNDS_WORTH_A_CACHE = 15;
     // The JDK forgets the level of a logger that nobody refers to.
     private static final Logger CLIENT_LOG = Logger.getLogger("io.leasehold");
 
     private final Plan plan;
+    private final Journal journal;
+    private final Nodes nodes;
     private final Consumer<String> progress;
     private final Report report;
     private final SplittableRandom random;
     /// The strikes to come. Each kind occurs once, and then the quick ones twice more.
     private final List<Strike> deck = new ArrayList<>();
-    private String stage = "the start";
+    private List<Workload> workloads = List.of();
+    private Clients clients = new Clients(List.of());
+    private String stage = "";
 
     /// What to do.
     ///
@@ -49,68 +56,96 @@ public final class ReplicatedTorture {
         }
     }
 
-    private ReplicatedTorture(Plan plan, Consumer<String> progress) {
+    /// Starts no process yet.
+    ///
+    /// @param root gets the nodes' files
+    /// @param progress gets a line for each round
+    public ReplicatedTorture(Plan plan, Path root, Journal journal, Consumer<String> progress) throws IOException {
         this.plan = plan;
+        this.journal = journal;
         this.progress = progress;
         report = new Report(plan.seed());
         random = new SplittableRandom(plan.seed());
+        nodes = new Nodes(root, plan.replicas(), plan.mutant(), 1);
     }
 
     /// Runs it in a temporary directory, which stays if the cluster fails and is no mutant.
     ///
     /// @param progress gets a line for each round
-    public static Report run(Plan plan, Consumer<String> progress) throws IOException, InterruptedException {
+    public static Report run(Plan plan, Consumer<String> progress) throws IOException {
         // Each client would report each connection that it loses and regains.
         CLIENT_LOG.setLevel(Level.SEVERE);
-        ReplicatedTorture torture = new ReplicatedTorture(plan, progress);
         Path root = Files.createTempDirectory("leasehold-torture");
-        try (Nodes nodes = new Nodes(root, plan.replicas(), plan.mutant(), 1)) {
-            if (plan.strikes().stream().anyMatch(Strike::needsDisks)) {
-                nodes.simulateDisks();
-            }
-            nodes.form();
-            torture.strike(nodes);
-        } catch (RuntimeException | AssertionError e) {
-            torture.report.failure = "in " + torture.stage + ":\n" + Throwables.getStackTraceAsString(e);
+        Journal journal = Journal.fromNow();
+        Report report;
+        try (ReplicatedTorture torture = new ReplicatedTorture(plan, root, journal, progress)) {
+            TrialDriver.run(torture, Stream.generate(() -> List.of(torture.draw())).limit(plan.rounds()).iterator(), journal);
+            report = torture.report;
+            report.failure = journal.failure().orElse(null);
         }
-        if (torture.report.hasPassed() || plan.mutant() != Mutant.NONE) {
+        if (report.hasPassed() || plan.mutant() != Mutant.NONE) {
             MoreFiles.deleteRecursively(root, RecursiveDeleteOption.ALLOW_INSECURE);
         } else {
             progress.accept("the data directories and logs of the nodes are in " + root);
         }
-        return torture.report;
+        return report;
     }
 
-    private void strike(Nodes nodes) throws IOException, InterruptedException {
-        MapWorkload map = new MapWorkload(nodes, plan.clients(), random.split(), report);
-        List<Workload> workloads = List.of(map, new CounterWorkload(nodes, report), new QueueWorkload(nodes, report),
-                new LockWorkload(nodes, report), new ObjectsWorkload(nodes, random.split()));
-        while (report.rounds < plan.rounds()) {
-            int round = report.rounds + 1;
-            Strike strike = draw();
-            stage = "round " + round + " of " + plan.rounds() + ": " + strike;
-            try (Clients clients = new Clients(workloads.stream().flatMap(workload -> workload.begin(round).stream()).toList())) {
-                clients.awaitProgress(random.nextInt(1, OPERATIONS_BEFORE_MAX));
-                if (round == 1 && plan.rounds() >= ROUNDS_WORTH_A_CACHE) {
-                    nodes.cacheClasses();
-                }
-                strike.carryOut(new Round(nodes, random.split(), clients, report, detail -> stage += ", " + detail));
-                nodes.awaitWhole();
-                clients.awaitProgress(Round.OPERATIONS_AFTER);
-                clients.finish();
-            }
-            workloads.forEach(Workload::check);
-            report.rounds = round;
-            report.strikes.merge(strike, 1, Integer::sum);
-            for (int node : nodes.all()) {
-                report.snapshots.addAll(StoredFile.SNAPSHOT.in(nodes.groupDirectory(node, true)));
-                report.segments.addAll(StoredFile.FULL_SEGMENT.in(nodes.groupDirectory(node, true)));
-                nodes.disk(node).medium().trim();
-            }
-            progress.accept(String.format(Locale.ROOT, "%6.1f s: passed %s", report.seconds(), stage));
+    /// A further client, which closes with the cluster.
+    public Leasehold connect() {
+        return nodes.connect(Nodes.TCP);
+    }
+
+    @Override
+    public void begin() throws IOException {
+        if (plan.strikes().stream().anyMatch(Strike::needsDisks)) {
+            nodes.simulateDisks();
         }
-        stage = "the last check of all keys";
-        map.checkAllRounds();
+        nodes.form();
+        workloads = List.of(new MapWorkload(nodes, plan.clients(), random.split(), report), new CounterWorkload(nodes, report),
+                new QueueWorkload(nodes, report), new LockWorkload(nodes, report), new ObjectsWorkload(nodes, random.split()));
+    }
+
+    @Override
+    public void carryOut(Strike strike) throws IOException, InterruptedException {
+        int round = report.rounds + 1;
+        stage = "round " + round + " of " + plan.rounds() + ": " + strike;
+        clients = new Clients(workloads.stream().flatMap(workload -> workload.begin(round).stream()).toList());
+        clients.awaitProgress(random.nextInt(1, OPERATIONS_BEFORE_MAX));
+        if (round == 1 && plan.rounds() >= ROUNDS_WORTH_A_CACHE) {
+            nodes.cacheClasses();
+        }
+        strike.carryOut(new Round(nodes, random.split(), clients, report, detail -> {
+            stage += ", " + detail;
+            journal.note(stage);
+        }));
+    }
+
+    @Override
+    public void recover(List<Strike> scene) throws IOException {
+        nodes.awaitWhole();
+        clients.awaitProgress(Round.OPERATIONS_AFTER);
+        clients.finish();
+        workloads.forEach(Workload::check);
+        report.rounds++;
+        scene.forEach(strike -> report.strikes.merge(strike, 1, Integer::sum));
+        for (int node : nodes.all()) {
+            report.snapshots.addAll(StoredFile.SNAPSHOT.in(nodes.groupDirectory(node, true)));
+            report.segments.addAll(StoredFile.FULL_SEGMENT.in(nodes.groupDirectory(node, true)));
+            nodes.disk(node).medium().trim();
+        }
+        progress.accept(String.format(Locale.ROOT, "%6.1f s: passed %s", report.seconds(), stage));
+    }
+
+    @Override
+    public void end() {
+        workloads.forEach(Workload::checkAllRounds);
+    }
+
+    @Override
+    public void close() {
+        clients.close();
+        nodes.close();
     }
 
     private Strike draw() {

@@ -18,4 +18,8 @@ interface Workload {
     ///
     /// @throws AssertionError if something was lost, doubled or stale
     void check();
+
+    /// Checks in the end what [#check] does not.
+    default void checkAllRounds() {
+    }
 }

@@ -1,10 +1,11 @@
 package io.leasehold.trials.soak;
 
 import com.google.common.base.Throwables;
+import io.leasehold.trials.driver.Harness;
+import io.leasehold.trials.driver.TrialDriver;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayDeque;
-import java.util.Deque;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Random;
@@ -12,12 +13,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /// Disturbs a deployment under load, then removes all data and checks that the memory comes back. The first finding ends it.
 ///
 /// An operation that fails on an unreachable or full node, or times out after losing a lease, must have no effect. One with an unknown
 /// outcome may have happened, and any other exception is a finding.
-final class Soak {
+final class Soak implements Harness<Disturbance> {
     private static final Duration TICK = Duration.ofMillis(20);
     private static final long SAMPLE_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final int SAMPLES_PER_LINE = 5;
@@ -41,6 +43,11 @@ final class Soak {
     private long nextSampleNanos = startNanos;
     private long samples;
     private long usedBytes;
+    private long initialBytes;
+    private long firstDueNanos;
+    private int disturbances;
+    private List<Driver> drivers = List.of();
+    private List<Thread> working = List.of();
 
     private interface Job {
         void run(Driver driver) throws InterruptedException;
@@ -56,16 +63,16 @@ final class Soak {
     }
 
     /// Runs a soak. Its processes have ended when it returns, and also end if this JVM does.
-    static Tally run(Plan plan, Consumer<String> progress) throws IOException, InterruptedException {
+    static Tally run(Plan plan, Consumer<String> progress) throws IOException {
         Tally tally = new Tally();
         try (SampleLog log = new SampleLog(plan.directory()); Deployment deployment = new Deployment(plan, tally)) {
             Thread hook = new Thread(deployment::close);
             Runtime.getRuntime().addShutdownHook(hook);
+            Soak soak = new Soak(plan, tally, deployment, log, progress);
             try {
-                new Soak(plan, tally, deployment, log, progress).runStages();
-            } catch (IOException e) {
-                tally.find(e.toString());
+                TrialDriver.run(soak, soak.scenes(), tally.journal());
             } finally {
+                soak.load.end();
                 remove(hook);
             }
         }
@@ -80,52 +87,56 @@ final class Soak {
         }
     }
 
-    private void runStages() throws IOException, InterruptedException {
-        long initialBytes = deployment.usedBytes();
+    private Iterator<List<Disturbance>> scenes() {
+        return Stream.iterate(0, round -> round + 1).flatMap(round -> Disturbance.round(round, plan.longestOutage(), random).stream())
+                .limit(plan.disturbances()).map(List::of).iterator();
+    }
+
+    @Override
+    public void begin() throws IOException, InterruptedException {
+        initialBytes = deployment.usedBytes();
         for (int client = 0; client < Plan.CLIENTS; client++) {
             deployment.startClient(client);
         }
-        List<Driver> drivers = IntStream.range(0, Plan.DRIVERS)
-                .mapToObj(number -> new Driver(number, deployment, ledger, tally, random.nextLong())).toList();
+        drivers = IntStream.range(0, Plan.DRIVERS).mapToObj(number -> new Driver(number, deployment, ledger, tally, random.nextLong()))
+                .toList();
         require("the clients did not start", deployment::isUndisturbed);
-        List<Thread> working = start(drivers, driver -> driver.work(load));
-        try {
-            require("the clients make no progress", () -> tally.operations(Response.Outcome.ACKNOWLEDGED) >= FILL_OPERATIONS);
-            disturb();
-            require("the clients did not recover from the last disturbance", deployment::isUndisturbed);
-        } finally {
-            load.end();
+        working = start(drivers, driver -> driver.work(load));
+        require("the clients make no progress", () -> tally.operations(Response.Outcome.ACKNOWLEDGED) >= FILL_OPERATIONS);
+        firstDueNanos = System.nanoTime() + plan.interval().toNanos();
+    }
+
+    @Override
+    public void carryOut(Disturbance next) throws IOException, InterruptedException {
+        // The schedule is fixed, so a disturbance that has to wait does not prolong the run.
+        long dueNanos = firstDueNanos + disturbances * plan.interval().toNanos();
+        require("a client did not start for " + next, () -> System.nanoTime() - dueNanos >= 0 && !deployment.isBlocked(next));
+        if (!tally.hasFindings()) {
+            load.beforeDisturbance(next.client());
+            Thread.sleep(random.nextInt(BURST_MILLIS_MIN, BURST_MILLIS_MAX));
+            deployment.inflict(next);
         }
+    }
+
+    /// It does not wait, so that disturbances overlap. Each ends by itself.
+    @Override
+    public void recover(List<Disturbance> scene) {
+        load.afterDisturbance(++disturbances);
+    }
+
+    @Override
+    public void end() throws IOException, InterruptedException {
+        require("the clients did not recover from the last disturbance", deployment::isUndisturbed);
+        load.end();
         join(working);
         join(start(drivers, Driver::removeOwnData));
         join(start(drivers.subList(0, 1), Driver::removeSharedData));
         if (!tally.hasFindings()) {
-            checkMemory(initialBytes);
+            checkMemory();
         }
     }
 
-    private void disturb() throws IOException, InterruptedException {
-        Deque<Disturbance> round = new ArrayDeque<>();
-        int rounds = 0;
-        long beginNanos = System.nanoTime();
-        for (int done = 1; done <= plan.disturbances() && !tally.hasFindings(); done++) {
-            if (round.isEmpty()) {
-                round.addAll(Disturbance.round(rounds++, plan.longestOutage(), random));
-            }
-            Disturbance next = round.removeFirst();
-            // The schedule is fixed, so a disturbance that has to wait does not prolong the run.
-            long dueNanos = beginNanos + done * plan.interval().toNanos();
-            require("a client did not start for " + next, () -> System.nanoTime() - dueNanos >= 0 && !deployment.isBlocked(next));
-            if (!tally.hasFindings()) {
-                load.beforeDisturbance(next.client());
-                Thread.sleep(random.nextInt(BURST_MILLIS_MIN, BURST_MILLIS_MAX));
-                deployment.inflict(next);
-                load.afterDisturbance(done);
-            }
-        }
-    }
-
-    private void checkMemory(long initialBytes) throws IOException, InterruptedException {
+    private void checkMemory() throws IOException, InterruptedException {
         long limitBytes = initialBytes + (long) (LEFTOVER_SHARE_MAX * plan.nodeBytes());
         long beginNanos = System.nanoTime();
         sample();
@@ -138,11 +149,11 @@ final class Soak {
         }
     }
 
-    private List<Thread> start(List<Driver> drivers, Job job) {
+    private List<Thread> start(List<Driver> some, Job job) {
         if (tally.hasFindings()) {
             return List.of();
         }
-        return drivers.stream().map(driver -> Thread.ofPlatform().daemon().name("soak-driver").start(() -> {
+        return some.stream().map(driver -> Thread.ofPlatform().daemon().name("soak-driver").start(() -> {
             try {
                 job.run(driver);
             } catch (InterruptedException | RuntimeException e) {

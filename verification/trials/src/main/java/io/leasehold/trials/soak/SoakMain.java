@@ -54,7 +54,7 @@ final class SoakMain implements Callable<Integer> {
     }
 
     @Override
-    public Integer call() throws IOException, InterruptedException {
+    public Integer call() throws IOException {
         if (!(minutes > 0 && minutes <= MINUTES_MAX)) {
             throw new CommandLine.ParameterException(spec.commandLine(), "--minutes must be above 0 and at most " + MINUTES_MAX);
         }

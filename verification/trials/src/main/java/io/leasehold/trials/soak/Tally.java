@@ -1,6 +1,6 @@
 package io.leasehold.trials.soak;
 
-import java.util.ArrayList;
+import io.leasehold.trials.driver.Journal;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
@@ -8,11 +8,9 @@ import java.util.Map;
 
 /// What a soak has done and found. Thread-safe.
 final class Tally {
-    private static final int FINDINGS_MAX = 20;
-
     private final Map<Response.Outcome, Long> outcomes = new EnumMap<>(Response.Outcome.class);
     private final Map<Disturbance.Kind, Integer> disturbances = new EnumMap<>(Disturbance.Kind.class);
-    private final List<String> findings = new ArrayList<>();
+    private final Journal journal = Journal.fromNow();
     private int beyondSessionTerm;
     private int processes;
     private int sessionsOutlived;
@@ -45,19 +43,21 @@ final class Tally {
         memory = text;
     }
 
+    Journal journal() {
+        return journal;
+    }
+
     /// Records a violation, which ends the soak.
-    synchronized void find(String what) {
-        if (findings.size() < FINDINGS_MAX) {
-            findings.add(what);
-        }
+    void find(String what) {
+        journal.abort("the soak", what);
     }
 
-    synchronized List<String> findings() {
-        return List.copyOf(findings);
+    List<String> findings() {
+        return journal.findings();
     }
 
-    synchronized boolean hasFindings() {
-        return !findings.isEmpty();
+    boolean hasFindings() {
+        return journal.isAborted();
     }
 
     synchronized long operations(Response.Outcome outcome) {
@@ -103,6 +103,6 @@ final class Tally {
                 operations(Response.Outcome.ACKNOWLEDGED), operations(Response.Outcome.UNKNOWN), operations(Response.Outcome.UNAVAILABLE),
                 operations(Response.Outcome.FULL), operations(Response.Outcome.TIMED_OUT),
                 structures, processes, sessionsOutlived, memory,
-                findings.isEmpty() ? "passed" : "FAILED: " + String.join("\n", findings));
+                journal.failure().map(failure -> "FAILED: " + failure).orElse("passed"));
     }
 }

@@ -2,9 +2,14 @@ package io.leasehold.trials.rehearsal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.collect.Sets;
 import io.leasehold.structures.internal.inventory.StructureTypes;
 import io.leasehold.structures.internal.type.StructureType;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Set;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -12,29 +17,43 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import picocli.CommandLine;
 
 @Timeout(300)
 final class RehearsalTest {
     @ParameterizedTest
-    @ValueSource(longs = {2208, 2604})
-    void aRunFindsNothing(long seed, @TempDir Path root) {
+    @ValueSource(longs = {243, 469, 2193})
+    void aRunFindsNothing(long seed, @TempDir Path root) throws IOException {
         Coverage coverage = new Coverage();
-        assertThat(new Rehearsal(Plan.draw(seed), _ -> { }).run(root, coverage).orElse("")).isEmpty();
+        assertThat(Rehearsal.run(Plan.draw(seed), root, coverage, _ -> { }).orElse("")).isEmpty();
         assertThat(coverage.operations()).isGreaterThan(20);
     }
 
     @Test
     void seedsDrawEveryKindWithEveryAction_andTheSamePlanEachTime() {
         Coverage coverage = new Coverage();
-        LongStream.range(0, 5000).mapToObj(Plan::draw)
+        LongStream.range(0, 20_000).mapToObj(Plan::draw)
                 .forEach(plan -> plan.scenes().forEach(scene -> coverage.note(plan.structures(), scene)));
         assertThat(coverage.toString()).doesNotContainPattern(" 0\\b");
         assertThat(Plan.draw(1)).isEqualTo(Plan.draw(1));
     }
 
     @Test
-    void eachKindOfStructureHasAGenerator_exceptUnreplicatedArenas() {
-        assertThat(StructureTypes.ALL).map(StructureType::name).filteredOn(type -> !type.equals("arena"))
+    void eachKindOfStructureHasAGenerator() {
+        assertThat(StructureTypes.ALL).map(StructureType::name)
                 .containsExactlyInAnyOrderElementsOf(Stream.of(Kind.values()).map(Kind::toString).toList());
+    }
+
+    @Test
+    void eachCommandThatWorksOnNodesHasAGenerator() throws IOException {
+        StringBuilder sources = new StringBuilder();
+        for (String generator : List.of("Operator", "Repairs", "Node")) {
+            sources.append(Files.readString(Path.of("src/main/java/io/leasehold/trials/rehearsal", generator + ".java")));
+        }
+        CommandLine all = (CommandLine) Hidden.call(Commands.MAIN, "commandLineFor", (Object) new String[] {"help"});
+        // The shell runs the other commands, and the rest need no running node.
+        Set<String> others = Set.of("shell", "demo", "probe", "policy", "completion", "help");
+        assertThat(Sets.difference(all.getSubcommands().keySet(), others)).contains("drain", "watch")
+                .allSatisfy(command -> assertThat(sources.indexOf("\"" + command + "\"")).as(command).isPositive());
     }
 }

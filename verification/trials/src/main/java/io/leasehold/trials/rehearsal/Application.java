@@ -1,0 +1,120 @@
+package io.leasehold.trials.rehearsal;
+
+import com.google.common.base.Stopwatch;
+import com.google.common.base.Throwables;
+import com.google.common.collect.Maps;
+import com.google.common.util.concurrent.Uninterruptibles;
+import io.leasehold.structures.Leasehold;
+import io.leasehold.testkit.Await;
+import io.leasehold.trials.driver.Journal;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.random.RandomGenerator;
+import java.util.stream.Collectors;
+
+/// The structures of a plan, and the threads that use them. For one thread.
+final class Application {
+    private static final Duration CALM = Duration.ofMillis(400);
+
+    final List<Subject<?>> subjects;
+    final Excuses excuses = new Excuses();
+    private final Plan plan;
+    private final Journal journal;
+    private final Set<Subject<?>> failed = ConcurrentHashMap.newKeySet();
+    private volatile boolean isOver;
+
+    Application(Plan plan, Journal journal) {
+        this.plan = plan;
+        this.journal = journal;
+        subjects = makeSubjects();
+    }
+
+    /// Makes structures with the plan's names and options, and empty models.
+    List<Subject<?>> makeSubjects() {
+        return plan.structures().stream().<Subject<?>>map(structure -> {
+            RandomGenerator random = new SplittableRandom(structure.seed());
+            // The torture follows a single group.
+            boolean mayHavePartitions = structure.replicas() > 0 ? !plan.deployment().hasDisks() : plan.deployment().nodes() > 1;
+            Duration timeout = structure.kind() == Kind.LOCK ? Subject.PATIENT
+                    : Plan.pick(List.of(Duration.ofSeconds(1), Duration.ofSeconds(3), Subject.PATIENT, Subject.PATIENT), random);
+            return structure.kind().create(
+                    new Subject.Setting(structure.name(), mayHavePartitions, structure.replicas(), timeout, excuses, random));
+        }).toList();
+    }
+
+    void start(List<Leasehold> clients) {
+        for (int i = 0; i < subjects.size(); i++) {
+            startUsers(subjects.get(i), clients, new SplittableRandom(plan.structures().get(i).seed()));
+        }
+    }
+
+    private void startUsers(Subject<?> subject, List<Leasehold> clients, SplittableRandom random) {
+        // A replicated write costs milliseconds, and the operator needs the processors too.
+        long paceNanos = Plan.pick(List.of(10_000_000L, 30_000_000L), random) * subjects.size() * (1 + 2L * subject.replicas);
+        for (int number = 0; number < Math.min(Plan.USERS, subject.usersMax()); number++) {
+            Subject.User user = new Subject.User(number, clients.get(number % 2), number % 2 == 1, random.split());
+            boolean opensOften = random.nextInt(5) == 0;
+            String name = subject.name + ", user " + number;
+            subject.threads.add((random.nextInt(3) == 0 ? Thread.ofVirtual() : Thread.ofPlatform().daemon()).name(name).start(
+                    () -> attempt(subject, name, () -> subject.work(user, opensOften, paceNanos, () -> isOver))));
+        }
+    }
+
+    private void attempt(Subject<?> subject, String who, Runnable task) {
+        try {
+            task.run();
+        } catch (RuntimeException | AssertionError | LinkageError e) {
+            failed.add(subject);
+            journal.find(who, Throwables.getStackTraceAsString(e));
+        }
+    }
+
+    /// Waits until each structure has been used again, unless it may be lost.
+    void awaitProgress() {
+        Map<Subject<?>, Long> before = Maps.toMap(subjects, subject -> subject.operations.sum());
+        Uninterruptibles.sleepUninterruptibly(CALM);
+        before.forEach((subject, count) -> Await.until(Site.HANG, subject.name + " is used", () -> failed.contains(subject)
+                || subject.complaint != null || subject.operations.sum() > count
+                || (subject.replicas == 0 && !subject.recreates() && !subject.upheavals.isEmpty())));
+    }
+
+    /// Lets the users end, each after a call that has succeeded.
+    void stop() {
+        isOver = true;
+    }
+
+    /// Stops the users, and reads all that the structures hold.
+    void checkAll(Leasehold client) {
+        stop();
+        Stopwatch watch = Stopwatch.createStarted();
+        for (Thread user : subjects.stream().flatMap(subject -> subject.threads.stream()).toList()) {
+            Uninterruptibles.joinUninterruptibly(user, Site.HANG.minus(watch.elapsed()));
+            if (user.isAlive()) {
+                throw new AssertionError(user.getName() + " does not recover, at " + List.of(user.getStackTrace()));
+            }
+        }
+        Subject.User last = new Subject.User(Plan.USERS + 1, client, true, new SplittableRandom(plan.seed()));
+        for (Subject<?> subject : subjects) {
+            AssertionError complaint = subject.complaint;
+            if (complaint != null) {
+                journal.find(subject.name, Throwables.getStackTraceAsString(complaint));
+            } else if (!failed.contains(subject)) {
+                attempt(subject, subject.name + ", in the end", () -> subject.checkAll(last));
+            }
+        }
+    }
+
+    long operations() {
+        return subjects.stream().mapToLong(subject -> subject.operations.sum()).sum();
+    }
+
+    @Override
+    public String toString() {
+        return subjects.stream().map(one -> "  " + one + ", upheavals " + one.upheavals + ", last failure " + one.lastFailure)
+                .collect(Collectors.joining("\n"));
+    }
+}

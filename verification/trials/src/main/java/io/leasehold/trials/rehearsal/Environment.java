@@ -1,0 +1,18 @@
+package io.leasehold.trials.rehearsal;
+
+import io.leasehold.structures.Leasehold;
+import io.leasehold.trials.driver.Harness;
+
+/// The nodes of a rehearsal, and whoever carries out its steps.
+interface Environment extends Harness<Plan.Step>, AutoCloseable {
+    /// A client of the application, which closes with the environment.
+    ///
+    /// @param number from 0
+    Leasehold connect(int number);
+
+    /// A client that may also destroy.
+    Leasehold connectAsOperator();
+
+    @Override
+    void close();
+}

@@ -1,0 +1,10 @@
+package io.leasehold.trials.rehearsal;
+
+/// A reason for which a call may fail.
+enum Harm {
+    /// It excuses only the structures that have no majority without that node.
+    ONE_NODE_AWAY,
+    OUTAGE,
+    SHORTAGE,
+    REFUSAL
+}

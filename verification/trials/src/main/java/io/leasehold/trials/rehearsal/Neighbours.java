@@ -1,0 +1,120 @@
+package io.leasehold.trials.rehearsal;
+
+import com.google.common.base.Stopwatch;
+import com.google.common.collect.Maps;
+import com.google.common.util.concurrent.Uninterruptibles;
+import io.leasehold.lease.LeaseException;
+import io.leasehold.structures.Codec;
+import io.leasehold.structures.Leasehold;
+import io.leasehold.structures.MapBuilder;
+import io.leasehold.structures.RemoteHashMap;
+import io.leasehold.structures.RemoteWorkQueue;
+import io.leasehold.structures.WorkQueueBuilder;
+import io.leasehold.trials.driver.Journal;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Consumer;
+import java.util.random.RandomGenerator;
+import java.util.stream.IntStream;
+
+/// Other applications, which take what the nodes have. Thread-safe.
+record Neighbours(Site site, Journal journal) {
+    /// Of the names of their structures.
+    static final String PREFIX = "ballast";
+    /// The actions that leave such structures behind.
+    static final Set<Action> ACTIONS = EnumSet.of(Action.FULL_NODE, Action.FULL_CACHE, Action.BURST, Action.CROWD, Action.INSPECT);
+    private static final Duration FILLING = Duration.ofSeconds(8);
+    private static final int CLIENTS_MAX = 120;
+
+    private static String freshName() {
+        return PREFIX + "-" + Subject.nextVersion();
+    }
+
+    private int drawReplicas(RandomGenerator random) {
+        return site.deployment.isDurable() ? random.nextInt(Math.min(3, site.nodes.size()) + 1) : 0;
+    }
+
+    private static RemoteHashMap<Integer, byte[]> open(MapBuilder<Integer, byte[]> builder, int replicas) {
+        return (replicas > 0 ? builder.replicas(replicas) : builder).timeout(Duration.ofSeconds(3)).open();
+    }
+
+    /// Writes until it is refused, has written as much as the nodes have, or has done so for a few seconds.
+    void fill(boolean isCache, RandomGenerator random, Duration time) {
+        int replicas = isCache ? 0 : drawReplicas(random);
+        byte[] value = new byte[Plan.pick(List.of(10, 3000, 30_000, 530_000), random)];
+        int batch = Math.clamp(500_000 / value.length, 1, 1000);
+        long bytes = (long) site.nodes.size() * site.deployment.mebibytes() << 20;
+        String name = freshName();
+        int count = 0;
+        try (Leasehold other = site.connect(Credentials.NEIGHBOUR)) {
+            Consumer<Integer> add;
+            if (!isCache && random.nextBoolean()) {
+                WorkQueueBuilder<byte[]> builder = other.workQueue(name, Codec.BYTES);
+                RemoteWorkQueue<byte[]> jobs = (replicas > 0 ? builder.replicas(replicas) : builder).open();
+                add = _ -> jobs.addAll(Collections.nCopies(batch, value));
+            } else {
+                MapBuilder<Integer, byte[]> builder = other.map(name, Codec.INT, Codec.BYTES);
+                Map<Integer, byte[]> map = isCache ? other.cache(name, Codec.INT, Codec.BYTES).maximumBytes(2 * bytes).open().asMap()
+                        : open(random.nextBoolean() ? builder.timeToLive(Duration.ofHours(1)).events() : builder, replicas);
+                add = from -> map.putAll(Maps.toMap(IntStream.range(from, from + batch).iterator(), _ -> value));
+            }
+            Stopwatch watch = Stopwatch.createStarted();
+            for (; watch.elapsed().compareTo(FILLING) < 0 && (long) count * value.length < 2 * bytes; count += batch) {
+                add.accept(count);
+            }
+        } catch (LeaseException e) {
+            journal.note("the filling ends: " + e);
+        }
+        journal.note(name + " has got " + count + " values of " + value.length + " bytes, with " + replicas + " replicas");
+        Site.pass(time);
+    }
+
+    /// Many threads overwrite a few long values.
+    void burst(RandomGenerator random, Duration time) {
+        int replicas = drawReplicas(random);
+        int threads = Plan.pick(List.of(4, 32, 200), random);
+        byte[] value = new byte[Plan.pick(List.of(10_000, 200_000, 1_000_000), random)];
+        LongAdder count = new LongAdder();
+        try (Leasehold other = site.connect(Credentials.NEIGHBOUR)) {
+            MapBuilder<Integer, byte[]> builder = other.map(freshName(), Codec.INT, Codec.BYTES);
+            Map<Integer, byte[]> map = open(random.nextBoolean() ? builder.events() : builder, replicas);
+            long end = Span.now() + time.plusSeconds(1).toNanos();
+            IntStream.range(0, threads).mapToObj(thread -> Thread.startVirtualThread(() -> {
+                try {
+                    for (; Span.now() < end; count.increment()) {
+                        map.put(thread % 4, value);
+                    }
+                } catch (LeaseException e) {
+                    journal.note("a writer of the burst gives up: " + e);
+                }
+            })).toList().forEach(Uninterruptibles::joinUninterruptibly);
+        } catch (LeaseException e) {
+            journal.note("the burst does not begin: " + e);
+        }
+        journal.note(threads + " threads have put " + count + " values of " + value.length + " bytes, with " + replicas + " replicas");
+    }
+
+    /// Clients come until one is refused, and each writes.
+    void crowd(RandomGenerator random, Duration time) {
+        int replicas = drawReplicas(random);
+        String name = freshName();
+        List<Leasehold> clients = new ArrayList<>();
+        try {
+            for (Stopwatch watch = Stopwatch.createStarted(); clients.size() < CLIENTS_MAX && watch.elapsed().compareTo(FILLING) < 0;) {
+                clients.add(site.connect(Credentials.NEIGHBOUR));
+                open(clients.getLast().map(name, Codec.INT, Codec.BYTES), replicas).put(clients.size(), new byte[1]);
+            }
+        } catch (LeaseException e) {
+            journal.note("a client of the crowd is refused: " + e);
+        }
+        journal.note(clients.size() + " clients have come");
+        Site.pass(time);
+        clients.forEach(Leasehold::close);
+    }
+}

@@ -1,0 +1,132 @@
+package io.leasehold.trials.rehearsal;
+
+import com.google.common.collect.Sets;
+import io.leasehold.lease.LeaseException;
+import io.leasehold.lease.NodeUsage;
+import io.leasehold.structures.Leasehold;
+import io.leasehold.structures.Members;
+import io.leasehold.structures.StructureInfo;
+import io.leasehold.testkit.Await;
+import io.leasehold.trials.driver.Journal;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Predicate;
+
+/// Makes a cluster whole again, as the manual says. For one thread, but any may add to [#gone].
+final class Repairs {
+    /// What the cluster's own catalogues may take of a node.
+    private static final long USED_BYTES_MAX = 1 << 20;
+
+    /// The nodes that have left the cluster, and are switched off.
+    final Set<Node> gone = ConcurrentHashMap.newKeySet();
+    final Leasehold observer;
+    private final Site site;
+    private final Upheavals upheavals;
+    private final Journal journal;
+
+    Repairs(Site site, Upheavals upheavals, Journal journal) {
+        this.site = site;
+        this.upheavals = upheavals;
+        this.journal = journal;
+        observer = site.connect(Credentials.OPERATOR);
+    }
+
+    /// Ends all faults, and makes the cluster whole.
+    void mend() throws IOException {
+        for (Node node : site.nodes) {
+            node.heal();
+            if (node.hasEnded() && !site.leaving.contains(node)) {
+                throw new AssertionError("node " + node.number + " has died");
+            }
+        }
+        if (site.deployment.isDurable()) {
+            mendDurable();
+        } else {
+            gone.forEach(node -> node.stop(false));
+            if ((site.startAll(_ -> true) || !site.leaving.isEmpty()) && site.nodes.size() > 1) {
+                site.insist("rebalance");
+            }
+        }
+        gone.clear();
+        site.leaving.clear();
+    }
+
+    private void mendDurable() throws IOException {
+        site.startAll(node -> !site.leaving.contains(node));
+        for (Node node : Sets.difference(site.leaving, gone)) {
+            try {
+                site.startAll(node::equals);
+            } catch (CompletionException e) {
+                journal.note("node " + node.number + ", which may have left, does not start: " + e);
+            }
+        }
+        site.awaitMembers(observer, node -> !site.leaving.contains(node));
+        // An operator finishes a removal that has begun.
+        for (Node node : site.leaving) {
+            if (!gone.contains(node) && !isActive(node)) {
+                upheavals.loseVolatile("the end of the removal of node " + node.number);
+                site.insist("members", "remove", node.number);
+                gone.add(node);
+            }
+        }
+        for (Node node : gone) {
+            node.stop(false);
+            Site.delete(node.directory);
+            site.insist("members", "add", node.number, node.address());
+            site.startAll(node::equals);
+        }
+        site.awaitMembers(observer, _ -> true);
+        if (!site.leaving.isEmpty()) {
+            site.insist("rebalance");
+        }
+    }
+
+    private boolean isActive(Node node) {
+        AtomicBoolean isActive = new AtomicBoolean();
+        Await.until(Site.HANG, "the members are known", () -> {
+            try {
+                isActive.set(observer.members().list().stream()
+                        .anyMatch(member -> member.node() == node.number && member.state() == Members.State.ACTIVE));
+                return true;
+            } catch (LeaseException _) {
+                return false;
+            }
+        });
+        return isActive.get();
+    }
+
+    /// Destroys all structures, and waits until the nodes have their memory back.
+    void destroyAll() {
+        destroy(found -> found.kind() != StructureInfo.Kind.LOCK);
+        AtomicReference<List<NodeUsage>> last = new AtomicReference<>(List.of());
+        if (!Await.holdsWithin(Site.HANG, () -> {
+            Site.pass(Duration.ofMillis(200));
+            List<NodeUsage> usage = observer.session().successor(Site.HANG).usage();
+            last.set(usage);
+            return usage.stream().allMatch(node -> node.memoryBytes() - node.freeBytes() < USED_BYTES_MAX);
+        })) {
+            throw new AssertionError("memory stays in use after all is destroyed: " + last);
+        }
+    }
+
+    void destroy(Predicate<StructureInfo> isUnwanted) {
+        Await.until(Site.HANG, "the structures are destroyed", () -> tryDestroy(isUnwanted));
+    }
+
+    private boolean tryDestroy(Predicate<StructureInfo> isUnwanted) {
+        try {
+            observer.list().stream().filter(isUnwanted).forEach(observer::destroy);
+            return true;
+        } catch (LeaseException e) {
+            journal.note("a structure stays for now: " + e);
+            Site.pass(Duration.ofSeconds(1));
+            return false;
+        }
+    }
+}
