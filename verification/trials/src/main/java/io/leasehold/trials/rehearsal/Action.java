@@ -8,8 +8,8 @@ import java.util.Set;
 /// What an operator does, or what befalls a deployment. An [Environment] carries it out.
 enum Action {
     REBALANCE, DRAIN, DISCARD, REMOVE_MEMBER, DUMP_AND_RESTORE, COPY_AND_RESTORE, DESTROY, CONFIGURE, INSPECT, RENEW, REVOKE,
-    RESTART, KILL, RESTART_ALL, PAUSE, CUT, STRANGER, WRONG_CLOCK, BUSY_SCHEDULER, INTERRUPTS, FULL_NODE, FULL_CACHE, BURST, CROWD,
-    ONE_WAY_CUT, BAD_DISK, POWER_LOSS;
+    RESTART, KILL, RESTART_ALL, PAUSE, CUT, STRANGER, WRONG_CLOCK, BUSY_SCHEDULER, INTERRUPTS, IDLE, FULL_NODE, FULL_CACHE, BURST,
+    CROWD, ONE_WAY_CUT, BAD_DISK, POWER_LOSS;
 
     boolean suits(Plan.Deployment deployment) {
         if (deployment.hasDisks() || compareTo(ONE_WAY_CUT) >= 0) {
@@ -30,9 +30,14 @@ enum Action {
         };
     }
 
+    /// Whether it can find more in nodes that have processes of their own.
+    boolean wantsProcesses() {
+        return this == KILL || this == FULL_NODE || this == BURST || this == CROWD;
+    }
+
     /// Whether the manual allows both at once. All members must be restored from one backup.
     boolean goesWith(Action other) {
-        Set<Action> harmless = EnumSet.of(DESTROY, CONFIGURE, INSPECT, PAUSE, CUT, BUSY_SCHEDULER, INTERRUPTS, BURST);
+        Set<Action> harmless = EnumSet.of(DESTROY, CONFIGURE, INSPECT, PAUSE, CUT, BUSY_SCHEDULER, INTERRUPTS, IDLE, BURST);
         return (this != COPY_AND_RESTORE || harmless.contains(other)) && (other != COPY_AND_RESTORE || harmless.contains(this))
                 && (this != STRANGER || harmless.contains(other)) && (other != STRANGER || harmless.contains(this))
                 && (this != other || !EnumSet.of(WRONG_CLOCK, REVOKE, RENEW).contains(this)) && compareTo(ONE_WAY_CUT) < 0;
@@ -41,7 +46,7 @@ enum Action {
     /// What the manual allows it to do to the calls of an application.
     Set<Harm> harms() {
         return switch (this) {
-            case REBALANCE, CONFIGURE, INSPECT, RENEW, WRONG_CLOCK, BUSY_SCHEDULER, FULL_CACHE -> Set.of();
+            case REBALANCE, CONFIGURE, INSPECT, RENEW, WRONG_CLOCK, BUSY_SCHEDULER, IDLE, FULL_CACHE -> Set.of();
             case RESTART, KILL, PAUSE, CUT, ONE_WAY_CUT -> Set.of(Harm.ONE_NODE_AWAY);
             case BURST -> Set.of(Harm.SHORTAGE);
             case FULL_NODE, CROWD -> Set.of(Harm.SHORTAGE, Harm.OUTAGE);

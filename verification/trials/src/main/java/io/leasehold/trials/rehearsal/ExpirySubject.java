@@ -25,7 +25,7 @@ final class ExpirySubject extends Subject<ExpirySubject.Use> {
     /// The manual promises an event within about a second.
     private static final long LATE_NANOS = 3_000_000_000L;
     private static final Duration LASTING = Duration.ofHours(1);
-    private static final int BATCH = 1000;
+    private static final int BATCH = 5000;
 
     private final int partitions;
     private final int bystanders;
@@ -59,7 +59,7 @@ final class ExpirySubject extends Subject<ExpirySubject.Use> {
     ExpirySubject(Setting setting) {
         super(setting);
         partitions = setting.mayHavePartitions() ? setting.random().nextInt(3) : 0;
-        bystanders = Plan.pick(List.of(0, 3 * BATCH, 30 * BATCH), setting.random());
+        bystanders = Plan.pick(List.of(0, 6 * BATCH), setting.random());
     }
 
     @Override
@@ -88,8 +88,8 @@ final class ExpirySubject extends Subject<ExpirySubject.Use> {
             entries.add(entry);
             entry.write.run(() -> use.map.set(entry.key, entry.key, entry.timeToLive));
         } else {
+            List.copyOf(entries).forEach(each -> checkEvent(use, each));
             Entry entry = Plan.pick(entries, user.random());
-            checkEvent(use, entry);
             // A read of an expired entry may remove it, which would do the node's work.
             if (user.chance(4)) {
                 long begin = Span.now();

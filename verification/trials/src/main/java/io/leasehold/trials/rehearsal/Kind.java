@@ -16,7 +16,7 @@ enum Kind {
 
     Subject<?> create(Subject.Setting setting) {
         return switch (this) {
-            case MAP -> setting.random().nextInt(4) == 0 ? new ExpirySubject(setting) : new MapSubject(setting, this);
+            case MAP -> setting.random().nextInt(3) == 0 ? new ExpirySubject(setting) : new MapSubject(setting, this);
             case CACHE, SORTED_MAP -> new MapSubject(setting, this);
             case QUEUE -> setting.random().nextInt(5) == 0 ? new IdleQueueSubject(setting) : new QueueSubject(setting);
             case WORK_QUEUE -> new JobSubject(setting);

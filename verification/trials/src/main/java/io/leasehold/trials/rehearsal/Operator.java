@@ -25,6 +25,8 @@ import java.util.stream.Stream;
 final class Operator implements Environment {
     /// A node takes up changed files within so long.
     private static final Duration RELOAD = Duration.ofSeconds(3);
+    /// After so long, an unused handle gives back its threads and leases.
+    private static final Duration IDLENESS = Duration.ofMillis(4500);
 
     private final Plan plan;
     private final Site site;
@@ -125,6 +127,8 @@ final class Operator implements Environment {
             case WRONG_CLOCK -> during(time.plusSeconds(2), () -> node.skew = Duration.ofDays(random.nextBoolean() ? 1 : -1), node::heal);
             case BUSY_SCHEDULER -> occupyCarriers(time);
             case INTERRUPTS -> interruptUsers(random, time);
+            case IDLE -> during(time.plus(IDLENESS), () -> subjects.forEach(one -> one.isResting = true),
+                    () -> subjects.forEach(one -> one.isResting = false));
             case FULL_NODE, FULL_CACHE -> neighbours.fill(step.action() == Action.FULL_CACHE, random, time);
             case BURST -> neighbours.burst(random, time);
             case CROWD -> neighbours.crowd(random, time);

@@ -1,6 +1,7 @@
 package io.leasehold.trials.rehearsal;
 
 import io.leasehold.rdma.Link;
+import java.util.Collections;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
@@ -19,10 +20,14 @@ record Plan(long seed, Deployment deployment, List<Structure> structures, List<L
     /// @param hasDisks whether they are those of the replicated torture, with simulated disks and a route from each to each
     record Deployment(int nodes, boolean isDurable, boolean hasProcesses, Link link, int mebibytes, boolean isSecured, boolean hasDisks) {
         static Deployment draw(RandomGenerator random) {
-            return random.nextInt(20) == 0 ? new Deployment(3, true, true, Link.TCP, 64, false, true)
-                    : new Deployment(pick(List.of(1, 1, 2, 3, 3, 3, 4), random), random.nextBoolean(), random.nextInt(6) == 0,
-                            random.nextInt(4) == 0 ? Link.SHARED_MEMORY : Link.TCP, pick(List.of(32, 64), random), random.nextInt(6) == 0,
-                            false);
+            if (random.nextInt(30) == 0) {
+                return new Deployment(3, true, true, Link.TCP, 64, false, true);
+            }
+            // A process takes seconds to start, and one suffices to run out of heap or descriptors.
+            boolean hasProcesses = random.nextInt(6) == 0;
+            return new Deployment(pick(hasProcesses ? List.of(1, 1, 1, 1, 3) : List.of(1, 2, 3, 3, 3, 4), random), random.nextBoolean(),
+                    hasProcesses, random.nextInt(4) == 0 ? Link.SHARED_MEMORY : Link.TCP, pick(List.of(32, 64), random),
+                    random.nextInt(6) == 0, false);
         }
 
         @Override
@@ -56,7 +61,9 @@ record Plan(long seed, Deployment deployment, List<Structure> structures, List<L
         // A few structures are busy enough to race, and many let each action meet most kinds.
         List<Structure> structures = IntStream.range(0, random.nextBoolean() ? random.nextInt(1, 4) : random.nextInt(5, 12))
                 .mapToObj(number -> drawStructure(pick(kinds, random), number, deployment, random)).toList();
-        List<Action> suitable = Stream.of(Action.values()).filter(action -> action.suits(deployment)).toList();
+        List<Action> suitable = Stream.of(Action.values()).filter(action -> action.suits(deployment))
+                .flatMap(action -> Collections.nCopies(deployment.hasProcesses && action.wantsProcesses() ? 4 : 1, action).stream())
+                .toList();
         List<Action> actions = Stream.generate(() -> pick(suitable, random)).limit(random.nextInt(1, 6)).toList();
         List<List<Step>> scenes = Stream.generate(() -> drawScene(actions, random)).limit(random.nextInt(2, 6)).toList();
         return new Plan(seed, deployment, structures, scenes);

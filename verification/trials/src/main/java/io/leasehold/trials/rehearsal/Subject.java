@@ -48,6 +48,8 @@ abstract class Subject<H extends AutoCloseable> {
     volatile @Nullable RuntimeException lastFailure;
     /// Whether the operator may have given it a capacity.
     volatile boolean isCapped;
+    /// Whether its users leave their handles alone.
+    volatile boolean isResting;
 
     /// What all kinds draw.
     record Setting(String name, boolean mayHavePartitions, int replicas, Duration timeout, Excuses excuses, RandomGenerator random) {
@@ -138,6 +140,9 @@ abstract class Subject<H extends AutoCloseable> {
     final void work(User user, boolean opensOften, long paceNanos, BooleanSupplier isOver) {
         H handle = null;
         for (boolean isDone = false; !isDone && complaint == null;) {
+            while (isResting && !isOver.getAsBoolean()) {
+                Site.pass(Duration.ofMillis(50));
+            }
             boolean isLast = isOver.getAsBoolean();
             boolean closes = opensOften && user.chance(3);
             long begin = Span.now();

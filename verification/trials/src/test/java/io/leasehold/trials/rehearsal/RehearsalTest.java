@@ -22,7 +22,7 @@ import picocli.CommandLine;
 @Timeout(300)
 final class RehearsalTest {
     @ParameterizedTest
-    @ValueSource(longs = {243, 469, 2193})
+    @ValueSource(longs = {1606, 639, 77})
     void aRunFindsNothing(long seed, @TempDir Path root) throws IOException {
         Coverage coverage = new Coverage();
         assertThat(Rehearsal.run(Plan.draw(seed), root, coverage, _ -> { }).orElse("")).isEmpty();
