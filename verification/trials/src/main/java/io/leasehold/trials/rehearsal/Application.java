@@ -41,8 +41,10 @@ final class Application {
             boolean mayHavePartitions = structure.replicas() > 0 ? !plan.deployment().hasDisks() : plan.deployment().nodes() > 1;
             Duration timeout = structure.kind() == Kind.LOCK ? Subject.PATIENT
                     : Plan.pick(List.of(Duration.ofSeconds(1), Duration.ofSeconds(3), Subject.PATIENT, Subject.PATIENT), random);
+            // In a cluster it may have to destroy what is left, which the application's policy does not allow.
+            boolean mayRecreate = !plan.deployment().isSecured() || plan.deployment().nodes() == 1;
             return structure.kind().create(
-                    new Subject.Setting(structure.name(), mayHavePartitions, structure.replicas(), timeout, excuses, random));
+                    new Subject.Setting(structure.name(), mayHavePartitions, mayRecreate, structure.replicas(), timeout, excuses, random));
         }).toList();
     }
 

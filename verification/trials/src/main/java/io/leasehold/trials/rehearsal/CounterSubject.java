@@ -30,7 +30,7 @@ final class CounterSubject extends Subject<CounterSubject.Counter> {
     CounterSubject(Setting setting) {
         super(setting);
         isMap = setting.random().nextInt(3) == 0;
-        recreates = replicas == 0 && setting.random().nextBoolean();
+        recreates = setting.drawRecreates();
     }
 
     @Override

@@ -26,7 +26,7 @@ final class JobSubject extends Subject<RemoteWorkQueue<String>> {
 
     JobSubject(Setting setting) {
         super(setting);
-        recreates = replicas == 0 && setting.random().nextBoolean();
+        recreates = setting.drawRecreates();
         changesSettings = setting.random().nextInt(4) == 0;
         visibility = Duration.ofMillis(setting.random().nextBoolean() ? 300 : 60_000);
     }
@@ -113,6 +113,11 @@ final class JobSubject extends Subject<RemoteWorkQueue<String>> {
             throw new AssertionError("the queue holds a job twice");
         }
         parcels.checkRest(rest, begin);
+    }
+
+    @Override
+    boolean hasTimedCalls() {
+        return true;
     }
 
     @Override

@@ -34,7 +34,7 @@ final class MapSubject extends Subject<MapUse<?>> {
         RandomGenerator random = setting.random();
         hasEvents = kind == Kind.CACHE || (kind == Kind.MAP && random.nextBoolean());
         isEvolving = random.nextInt(5) == 0;
-        recreates = replicas == 0 && random.nextBoolean();
+        recreates = setting.drawRecreates();
         partitions = setting.mayHavePartitions() ? random.nextInt(5) : 0;
         ways = random.ints(Plan.USERS, 0, 5).boxed().toList();
         changesSettings = random.nextInt(4) == 0;

@@ -35,7 +35,7 @@ final class QueueSubject extends Subject<RemoteQueue<String>> {
         super(setting);
         RandomGenerator random = setting.random();
         isAcknowledged = random.nextBoolean();
-        recreates = replicas == 0 && random.nextBoolean();
+        recreates = setting.drawRecreates();
         changesSettings = random.nextInt(4) == 0;
         capacity = random.nextBoolean() ? 20 : 100_000;
         paths = random.ints(Plan.USERS, 0, 2).boxed().toList();
@@ -163,6 +163,11 @@ final class QueueSubject extends Subject<RemoteQueue<String>> {
     void checkAll(RemoteQueue<String> queue, User user) {
         long begin = Span.now();
         parcels.checkRest(queue.scan().map(text -> versionOf(0, text)).toList(), begin);
+    }
+
+    @Override
+    boolean hasTimedCalls() {
+        return true;
     }
 
     @Override

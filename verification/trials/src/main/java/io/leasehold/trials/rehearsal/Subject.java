@@ -8,6 +8,7 @@ import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.LeaseExpiredException;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.NodeRestartedException;
+import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.testkit.Await;
 import java.time.Duration;
@@ -52,7 +53,12 @@ abstract class Subject<H extends AutoCloseable> {
     volatile boolean isResting;
 
     /// What all kinds draw.
-    record Setting(String name, boolean mayHavePartitions, int replicas, Duration timeout, Excuses excuses, RandomGenerator random) {
+    record Setting(String name, boolean mayHavePartitions, boolean mayRecreate, int replicas, Duration timeout, Excuses excuses,
+            RandomGenerator random) {
+        /// Whether its handles have `recreateIfLost`.
+        boolean drawRecreates() {
+            return replicas == 0 && random.nextBoolean() && mayRecreate;
+        }
     }
 
     /// One thread of an application.
@@ -87,6 +93,11 @@ abstract class Subject<H extends AutoCloseable> {
     /// How many users it can have.
     int usersMax() {
         return Integer.MAX_VALUE;
+    }
+
+    /// Whether some calls have a timeout of their own, which is shorter than a fail-over.
+    boolean hasTimedCalls() {
+        return false;
     }
 
     /// Whether its handles go on by themselves when it is lost.
@@ -188,6 +199,7 @@ abstract class Subject<H extends AutoCloseable> {
             case AccessDeniedException _ -> excuses.covers(Harm.REFUSAL, begin);
             case CapacityException _ -> isCapped || excuses.covers(Harm.SHORTAGE, begin);
             case LeaseExpiredException _ -> !upheavals.isEmpty() || mayBeAway(begin);
+            case NodeUnavailableException _ when hasTimedCalls() && excuses.covers(Harm.ONE_NODE_AWAY, begin) -> true;
             case LeaseException _ -> timeout.compareTo(PATIENT) < 0 || mayBeAway(begin) || (replicas == 0 && !upheavals.isEmpty());
             default -> false;
         };
