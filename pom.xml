@@ -43,7 +43,6 @@
     <test.forks.alone>2</test.forks.alone>
     <!-- The JUnit tag whose tests this tier leaves out. -->
     <test.excluded.tag>unused</test.excluded.tag>
-    <test.is.quick>false</test.is.quick>
     <test.malloc/>
 
     <archunit.version>1.5.0</archunit.version>
@@ -246,7 +245,6 @@
         <!-- At small counts most of the time goes into timeouts and lease terms, so two JVMs leave the cores idle. -->
         <test.forks.alone>3</test.forks.alone>
         <test.excluded.tag>long</test.excluded.tag>
-        <test.is.quick>true</test.is.quick>
         <!-- Each test starts nodes of its own, whose memory glibc would otherwise unmap and fault in again. -->
         <test.malloc>glibc.malloc.mmap_max=0:glibc.malloc.trim_threshold=0x40000000</test.malloc>
       </properties>

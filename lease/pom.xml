@@ -93,11 +93,10 @@
             <configuration><excludedGroups>${test.excluded.tag} | optimised</excludedGroups></configuration>
           </execution>
           <execution>
-            <!-- These tests count the allocations of optimised code. The quick tier has those of rdma-core. -->
+            <!-- These tests count the allocations of optimised code. -->
             <id>optimised</id>
             <goals><goal>test</goal></goals>
             <configuration>
-              <skip>${test.is.quick}</skip>
               <groups>optimised</groups>
               <forkCount>2</forkCount>
               <argLine>@{argLine} -Xmx2g --enable-native-access=ALL-UNNAMED -XX:TieredStopAtLevel=4</argLine>

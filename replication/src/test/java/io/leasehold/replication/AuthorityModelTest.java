@@ -15,7 +15,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Has Spin search all states of `authority.pml`, the model of the rule for one-sided reads.
-@Tag("long")
 @Timeout(600)
 final class AuthorityModelTest {
     @TempDir
@@ -44,6 +43,7 @@ final class AuthorityModelTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"NO_WAIT", "NO_DRIFT_MARGIN", "NO_GATE_TERM", "NO_FINAL_CHECK", "NO_WAIT_AFTER_SNAPSHOT"})
+    @Tag("long")
     void eachPartOfTheRuleIsNeeded(String variant) throws Exception {
         assertThat(search(variant)).contains("assertion violated");
     }

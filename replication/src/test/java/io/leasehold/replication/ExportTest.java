@@ -197,7 +197,6 @@ final class ExportTest {
         }
     }
 
-    @Tag("long")
     @Test
     void aSnapshotWaitsForAnExport_butNotForOneWhoseReaderIsGone() throws IOException {
         try (TestCluster cluster = new TestCluster(root, 1, NodeOptions.ofMemory(128 << 20))) {

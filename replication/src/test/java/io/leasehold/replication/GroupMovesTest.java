@@ -58,7 +58,6 @@ final class GroupMovesTest {
     }
 
     @Test
-    @Tag("long")
     void aClusterGrowsToFiveAndReplacesItsFounders_underLoad() {
         try (TestCluster cluster = new TestCluster(root, 3)) {
             Leasehold client = cluster.connect();

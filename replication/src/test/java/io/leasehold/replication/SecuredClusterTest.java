@@ -204,7 +204,6 @@ final class SecuredClusterTest {
     }
 
     @Test
-    @Tag("long")
     void aPrincipalAtItsQuotaKeepsNobodyOutAndGetsItBack() {
         String value = "x".repeat(32 << 10);
         try (Leasehold shop = connect("shop")) {

@@ -12,6 +12,7 @@ import io.leasehold.structures.Leasehold;
 import io.leasehold.testkit.Await;
 import io.leasehold.testsupport.Jvm;
 import io.leasehold.testsupport.Ports;
+import io.leasehold.testsupport.Tier;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -40,7 +41,6 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Work queues on node processes, while consumers and nodes are killed.
-@Tag("long")
 @Timeout(300)
 final class WorkQueueCrashTest {
     private static final List<Integer> NODES = List.of(0, 1, 2);
@@ -84,6 +84,7 @@ final class WorkQueueCrashTest {
     }
 
     @Test
+    @Tag("long")
     void aJobThatKillsItsConsumersBecomesADeadLetter_andAFullNodeRefusesOnlyNewJobs() throws Exception {
         start(NODES);
         try (Leasehold client = Leasehold.connect(members)) {
@@ -139,8 +140,9 @@ final class WorkQueueCrashTest {
                 }
                 return null;
             })).limit(8).toList();
-            for (int round = 0; round < 3; round++) {
-                queue.addAll(Stream.generate(() -> Arrays.copyOf(Ints.toByteArray(added.getAndIncrement()), 16 << 10)).limit(400).toList());
+            for (int round = Tier.of(1, 0); round < 3; round++) {
+                queue.addAll(Stream.generate(() -> Arrays.copyOf(Ints.toByteArray(added.getAndIncrement()), 16 << 10))
+                        .limit(Tier.of(100, 400)).toList());
                 List<Integer> victims = round < 2 ? List.of(TestCluster.leader(client, GROUP)) : NODES;
                 victims.forEach(node -> nodes.get(node).destroyForcibly().onExit().join());
                 start(victims);

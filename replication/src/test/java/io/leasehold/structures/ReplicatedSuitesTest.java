@@ -10,13 +10,11 @@ import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DynamicNode;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Guava's suites on structures with three replicas.
-@Tag("long")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class ReplicatedSuitesTest {
     private TestCluster cluster;

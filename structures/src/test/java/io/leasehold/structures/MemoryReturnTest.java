@@ -103,7 +103,6 @@ final class MemoryReturnTest {
 
     @ParameterizedTest
     @MethodSource(SHAPES)
-    @Tag("long")
     void aSparseMapIsCompactedForAnother(int nodes, Link link) {
         try (Deployment deployment = small(nodes, link); var sparse = map(deployment.connect(Deployment.WRITER), "sparse");
                 var other = map(deployment.connect(Deployment.WRITER), "other")) {
@@ -189,7 +188,6 @@ final class MemoryReturnTest {
     }
 
     @Test
-    @Tag("long")
     void aFullNodeAllowsReadsAndRemovals_andReusesWhatWasRemoved() {
         try (Deployment deployment = small(1, Link.TCP); var map = map(deployment.connect(Deployment.WRITER), "map");
                 var other = map(deployment.connect(Deployment.WRITER), "map")) {

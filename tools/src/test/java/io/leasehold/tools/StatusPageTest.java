@@ -10,6 +10,7 @@ import io.leasehold.structures.Codec;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.testkit.Await;
 import io.leasehold.testsupport.Ports;
+import io.leasehold.testsupport.Tier;
 import io.leasehold.tools.version.Version;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -24,8 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// What an operator sees of a cluster with a sick member. The test leaves its screenshots in `target`.
-@Tag("long")
+/// What an operator sees of a cluster with a sick member. The long tier uses a browser, and leaves its screenshots in `target`.
 @Timeout(value = 600, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 final class StatusPageTest {
     private static final Duration LONG = Duration.ofMinutes(2);
@@ -41,6 +41,9 @@ final class StatusPageTest {
     }
 
     private String browse(Shell.Node node, int width, int height) throws IOException, InterruptedException {
+        if (Tier.of(true, false)) {
+            return get(node, "/");
+        }
         return program(directory, "", "chromium", "--headless", "--no-sandbox", "--disable-gpu", "--disable-background-networking",
                 "--disable-component-update", "--no-first-run", "--no-proxy-server", "--hide-scrollbars",
                 "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1", "--user-data-dir=" + directory.resolve("profile"),
@@ -73,7 +76,9 @@ final class StatusPageTest {
                     "75.0 % hits", "Calls a second over time", " of 64 MiB", "http-equiv=\"refresh\"")
                     .containsPattern(">&lt;b&gt;x&lt;/b&gt;<.*\"Entries\">3<").containsPattern(">catalogue<.*>node \\d<.* entries<.* ms<");
             assertThat(page.replace("href=\"data:,\"", "")).doesNotContain("<b>", "<script", "src=", "href=", "url(", "@import", "<form",
-                    "987,654,321", "987654321", "leasehold-node", "applier");
+                    "987,654,321", "987654321", "applier");
+            // Members take Java heap, but are no clients.
+            assertThat(page.substring(page.indexOf("Clients of this node"))).doesNotContain("leasehold-node");
             assertThat(browse(sick, 500, 1900)).contains("This node is not healthy: a sync");
 
             // A rule whose metric does not exist would never fire. Only a node with TLS has the certificate's.
@@ -85,6 +90,7 @@ final class StatusPageTest {
     }
 
     @Test
+    @Tag("long")
     void promtoolAcceptsTheAlertRules() throws Exception {
         assertThat(program(directory, "", "promtool", "check", "rules", ALERTS.toString())).contains("SUCCESS");
     }

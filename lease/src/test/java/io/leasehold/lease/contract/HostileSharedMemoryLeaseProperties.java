@@ -1,11 +1,9 @@
 package io.leasehold.lease.contract;
 
 import net.jqwik.api.PropertyDefaults;
-import net.jqwik.api.Tag;
 
 /// P1 to P14 over shared memory at its worst, with clocks that run apart as far as they may.
 @PropertyDefaults(tries = 100)
-@Tag("long")
 final class HostileSharedMemoryLeaseProperties implements LeaseContract {
     @Override
     public Fabric fabric() {

@@ -1,10 +1,8 @@
 package io.leasehold.lease.contract;
 
 import net.jqwik.api.PropertyDefaults;
-import net.jqwik.api.Tag;
 
 /// P1 to P14 over shared memory, with four server threads.
-@Tag("long")
 @PropertyDefaults(tries = 100)
 final class SharedMemoryThreadsLeaseProperties implements LeaseContract {
     @Override

@@ -24,7 +24,6 @@ import java.util.Map;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -32,7 +31,6 @@ import org.junit.jupiter.api.io.TempDir;
 /// Moves the data of a running released node into a replicated cluster, with `leasehold dump` and `leasehold restore`.
 // An interrupt does not end a read from a child process, so the timeout needs a thread of its own.
 @Timeout(value = 180, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-@Tag("long")
 final class MigrationTest {
     private static final NodeOptions OPTIONS = NodeOptions.ofMemory(128 << 20);
     /// What a dump has of the options of a map and three queues, which replicated ones do not store.
