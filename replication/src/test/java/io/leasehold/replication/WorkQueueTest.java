@@ -339,11 +339,14 @@ final class WorkQueueTest {
         List<JobWorker> workers = queues.stream().map(own -> own.work(1, _ -> {
             RemoteLock lock = closing.lock(own.name());
             lock.lock();
-            running.countDown();
-            Await.until(Duration.ofSeconds(20), "the client waits for its jobs",
-                    () -> isClosing.get() && List.of(closer.getStackTrace()).toString().contains("JobWorker.stop("));
-            queues.forEach(next -> next.add(2, Duration.ofDays(1)));
-            lock.unlock();
+            try {
+                running.countDown();
+                Await.until(Duration.ofSeconds(20), "the client waits for its jobs",
+                        () -> isClosing.get() && List.of(closer.getStackTrace()).toString().contains("JobWorker.stop("));
+                queues.forEach(next -> next.add(2, Duration.ofDays(1)));
+            } finally {
+                lock.unlock();
+            }
             finished.incrementAndGet();
         })).toList();
         queues.forEach(queue -> queue.add(1));

@@ -22,6 +22,7 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.Stream;
 import junit.framework.TestCase;
 import junit.framework.TestSuite;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -29,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// Guava's suite for a `ConcurrentNavigableMap`, on three durable nodes. It has no suppressions.
 ///
 /// A write waits for a sync, so many threads run the tests, each on a map of its own, and their writes share log entries.
+@Tag("long")
 @Timeout(1800)
 final class SortedMapSuiteTest {
     private static final int THREADS = 256;

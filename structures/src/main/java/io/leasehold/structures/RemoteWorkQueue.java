@@ -322,7 +322,7 @@ public final class RemoteWorkQueue<E> implements AutoCloseable {
     static void stopWorkers(List<RemoteWorkQueue<?>> queues) {
         queues.forEach(queue -> queue.workers.forEach(JobWorker::stopReceiving));
         for (RemoteWorkQueue<?> queue : queues) {
-            for (JobWorker worker : queue.workers) {
+            for (JobWorker worker : new ArrayList<>(queue.workers)) {
                 worker.close();
                 // One whose handler ignores interrupts is not waited for twice.
                 queue.workers.remove(worker);

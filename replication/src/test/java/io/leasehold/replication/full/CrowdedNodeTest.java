@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasehold.lease.LeaseException;
+import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.KeyOrder;
@@ -85,7 +86,15 @@ final class CrowdedNodeTest {
             var documents = (isReplicated ? maps.replicas(1) : maps).open();
             var mails = (isReplicated ? queues.replicas(1) : queues).open();
             inParallel(150, key -> assertThat(documents.put(key, DOCUMENT)).isNull());
-            inParallel(150, key -> assertThat(documents.remove(key)).isEqualTo(DOCUMENT));
+            inParallel(150, key -> {
+                try {
+                    assertThat(documents.remove(key)).isEqualTo(DOCUMENT);
+                } catch (OutcomeUnknownException e) {
+                    // On a slow machine the client repeats a removal, whose long response has had to make way by then.
+                    assertThat(e).hasMessageContaining("has forgotten");
+                }
+            });
+            assertThat(documents.mappingCount()).isZero();
             // The first principal's handle still has its responses kept.
             mails.add(1);
         }

@@ -13,7 +13,7 @@ final class IdleQueueSubject extends Subject<IdleQueueSubject.Waiter> {
     /// Its first attempt is in doubt if it meets a fault.
     private static final long SETTLING_NANOS = 300_000_000;
 
-    record Waiter(RemoteQueue<Long> queue, AtomicReference<CompletableFuture<Long>> taking, Span span) implements AutoCloseable {
+    record Waiter(RemoteQueue<Long> queue, AtomicReference<CompletableFuture<?>> taking, Span span) implements AutoCloseable {
         @Override
         public void close() {
             Objects.requireNonNull(taking.get()).cancel(false);
@@ -29,12 +29,12 @@ final class IdleQueueSubject extends Subject<IdleQueueSubject.Waiter> {
     Waiter open(User user) {
         QueueBuilder<Long> builder = user.client().queue(name, Codec.LONG).timeout(timeout);
         RemoteQueue<Long> queue = (replicas > 0 ? builder.replicas(replicas) : builder).open();
-        return new Waiter(queue, new AtomicReference<>(queue.async().take()), new Span());
+        return new Waiter(queue, new AtomicReference<CompletableFuture<?>>(queue.async().take()), new Span());
     }
 
     @Override
     void use(Waiter waiter, User user) {
-        CompletableFuture<Long> taking = Objects.requireNonNull(waiter.taking.get());
+        CompletableFuture<?> taking = Objects.requireNonNull(waiter.taking.get());
         if (!taking.isDone()) {
             return;
         }

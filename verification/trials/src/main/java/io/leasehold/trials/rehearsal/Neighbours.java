@@ -49,7 +49,7 @@ record Neighbours(Site site, Journal journal) {
         int replicas = isCache ? 0 : drawReplicas(random);
         byte[] value = new byte[Plan.pick(List.of(10, 3000, 30_000, 530_000), random)];
         int batch = Math.clamp(500_000 / value.length, 1, 1000);
-        long bytes = (long) site.nodes.size() * site.deployment.mebibytes() << 20;
+        long bytes = ((long) site.nodes.size() * site.deployment.mebibytes()) << 20;
         String name = freshName();
         int count = 0;
         try (Leasehold other = site.connect(Credentials.NEIGHBOUR)) {
