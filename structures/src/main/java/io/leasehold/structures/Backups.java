@@ -64,16 +64,22 @@ public final class Backups {
     /// What the responding nodes of the client's cluster hold under names of their own, and [Leasehold#list] therefore lacks.
     public static Map<Integer, List<String>> unlisted(Leasehold client) {
         Session all = widestSession(client);
+        if (!all.isOfCluster()) {
+            return Map.of();
+        }
+        // A client of one address lists that node's own names.
+        List<Integer> listed = client.session().isOfCluster() ? List.of() : client.session().nodes();
         Map<Integer, List<String>> found = new TreeMap<>();
         for (int node : all.nodes()) {
             try {
-                if (all.isOfCluster() && (client.session().isOfCluster() || !client.session().nodes().contains(node))
-                        && all.roster().seemsWell(node)) {
+                if (!listed.contains(node) && all.roster().seemsWell(node)) {
                     found.put(node, all.successor(Duration.ZERO).on(node).names().stream().filter(Backups::isOwn).map(NameEntry::name)
                             .sorted().toList());
                 }
             } catch (NodeUnavailableException | OutcomeUnknownException _) {
                 // The list itself says what a node that is down costs.
+            } catch (UnsupportedOperationException _) {
+                // A node of 0.1.0 cannot list its names, and still takes a restore.
             }
         }
         return Maps.filterValues(found, names -> !names.isEmpty());

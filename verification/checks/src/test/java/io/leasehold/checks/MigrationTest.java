@@ -125,4 +125,17 @@ final class MigrationTest {
         target.memory("memory", 4096).replicas(3).open().read(0, MemorySegment.ofArray(start));
         assertThat(start).asString(UTF_8).isEqualTo("stored");
     }
+
+    @Test
+    void aDumpRestoresIntoAClusterWhoseNodesCannotListTheirNames() throws Exception {
+        Path file = directory.resolve("dump");
+        try (Nodes nodes = Nodes.start(List.of(Nodes.Version.V0_1_0, Nodes.Version.V0_1_0))) {
+            String both = nodes.addresses().getFirst() + "," + nodes.addresses().getLast();
+            leasehold(0, "put", "--node", both, "map", "key", "saved");
+            leasehold(0, "dump", "--node", both, file, "map");
+            leasehold(0, "put", "--node", both, "map", "key", "later");
+            leasehold(0, "restore", "--node", both, "--replace", file);
+            assertThat(leasehold(0, "get", "--node", both, "map", "key")).contains("saved");
+        }
+    }
 }
