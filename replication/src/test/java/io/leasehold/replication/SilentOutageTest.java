@@ -27,6 +27,11 @@ import org.junit.jupiter.api.io.TempDir;
 final class SilentOutageTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
+    private static Leasehold connect(Relay relay) {
+        return Leasehold.builder().nodes(relay.address())
+                .options(SessionOptions.defaults().withDevice(DeviceOptions.soft().withLinks(Link.TCP))).connect();
+    }
+
     @Test
     void blockedConsumersOutwaitIt_andAreNotLeftInDoubt(@TempDir Path directory) throws Exception {
         int port = Ports.unused();
@@ -34,11 +39,12 @@ final class SilentOutageTest {
         try (Relay relay = new Relay(port);
                 DurableNode _ = DurableNode.start(usual.withDevice(usual.device().withAddress("127.0.0.1", port)), directory,
                         List.of(relay.address()));
-                Leasehold client = Leasehold.builder().nodes(relay.address())
-                        .options(SessionOptions.defaults().withDevice(DeviceOptions.soft().withLinks(Link.TCP))).connect()) {
-            var producer = client.queue("queue", Codec.INT).replicas(1).timeout(TestCluster.LONG).open();
-            var boss = client.workQueue("jobs", Codec.INT).replicas(1).timeout(TestCluster.LONG).open();
-            var probe = client.counter("probe").replicas(1).timeout(TIMEOUT.multipliedBy(3)).open();
+                Leasehold client = connect(relay);
+                // A call of the consumers' own client would discover the outage for them.
+                Leasehold other = connect(relay)) {
+            var producer = other.queue("queue", Codec.INT).replicas(1).timeout(TestCluster.LONG).open();
+            var boss = other.workQueue("jobs", Codec.INT).replicas(1).timeout(TestCluster.LONG).open();
+            var probe = other.counter("probe").replicas(1).timeout(TIMEOUT.multipliedBy(3)).open();
             var queue = client.queue("queue", Codec.INT).timeout(TIMEOUT).open();
             var jobs = client.workQueue("jobs", Codec.INT).timeout(TIMEOUT).open();
             List<FutureTask<Integer>> consumers =
