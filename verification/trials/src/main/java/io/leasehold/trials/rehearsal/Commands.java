@@ -17,8 +17,6 @@ import picocli.CommandLine;
 /// @param options what each command needs to be admitted
 record Commands(List<Object> options, Consumer<String> diary) {
     static final String MAIN = "io.leasehold.tools.LeaseholdMain";
-    static final int USAGE = 2;
-    static final int UNKNOWN = 6;
     private static final Duration HANG = Duration.ofMinutes(3);
 
     /// Returns the exit status.
