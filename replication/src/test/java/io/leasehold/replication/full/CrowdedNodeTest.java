@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasehold.lease.LeaseException;
-import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.KeyOrder;
@@ -21,6 +20,7 @@ import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -75,7 +75,9 @@ final class CrowdedNodeTest {
         nodes.assertAliveWithinTheirSize();
     }
 
-    /// The removals are short requests with long responses.
+    /// The removals are short requests with long responses. A node that other tests starve responds only after the client has repeated
+    /// them. By then its group has forgotten their lanes to stay within its limit of kept answers, which leaves them in doubt.
+    @Tag("alone")
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aBurstOfLongValuesIsSlowedButNotFailed(boolean isReplicated) throws IOException {
@@ -86,15 +88,7 @@ final class CrowdedNodeTest {
             var documents = (isReplicated ? maps.replicas(1) : maps).open();
             var mails = (isReplicated ? queues.replicas(1) : queues).open();
             inParallel(150, key -> assertThat(documents.put(key, DOCUMENT)).isNull());
-            inParallel(150, key -> {
-                try {
-                    assertThat(documents.remove(key)).isEqualTo(DOCUMENT);
-                } catch (OutcomeUnknownException e) {
-                    // On a slow machine the client repeats a removal, whose long response has had to make way by then.
-                    assertThat(e).hasMessageContaining("has forgotten");
-                }
-            });
-            assertThat(documents.mappingCount()).isZero();
+            inParallel(150, key -> assertThat(documents.remove(key)).isEqualTo(DOCUMENT));
             // The first principal's handle still has its responses kept.
             mails.add(1);
         }
