@@ -96,28 +96,6 @@
           <archive><manifestEntries><Automatic-Module-Name>io.leasehold.replication</Automatic-Module-Name></manifestEntries></archive>
         </configuration>
       </plugin>
-      <plugin>
-        <artifactId>maven-surefire-plugin</artifactId>
-        <configuration>
-          <!-- A test that -Dtest selects belongs to only one of the executions. -->
-          <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
-        </configuration>
-        <executions>
-          <execution>
-            <id>default-test</id>
-            <configuration><excludedGroups>${test.excluded.tag} | alone</excludedGroups></configuration>
-          </execution>
-          <execution>
-            <!-- These tests need a node that gets the processors. -->
-            <id>alone</id>
-            <goals><goal>test</goal></goals>
-            <configuration>
-              <groups>alone</groups>
-              <forkCount>1</forkCount>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
     </plugins>
   </build>
 

@@ -20,7 +20,6 @@ import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -75,9 +74,7 @@ final class CrowdedNodeTest {
         nodes.assertAliveWithinTheirSize();
     }
 
-    /// The removals are short requests with long responses. A node that other tests starve responds only after the client has repeated
-    /// them. By then its group has forgotten their lanes to stay within its limit of kept answers, which leaves them in doubt.
-    @Tag("alone")
+    /// The removals are short requests with long responses.
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aBurstOfLongValuesIsSlowedButNotFailed(boolean isReplicated) throws IOException {

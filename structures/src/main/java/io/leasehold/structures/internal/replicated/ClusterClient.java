@@ -43,6 +43,8 @@ public final class ClusterClient {
 
     /// The most commands that a handle has in flight. Each lane costs its groups one kept answer.
     private static final int LANES_MAX = 256;
+    /// A group forgets a lane after twice as long.
+    private static final long IDLE_NANOS = TimeUnit.MINUTES.toNanos(5);
     private static final Duration AWAIT_TIMEOUT = Duration.ofMillis(2500);
     private static final long UPGRADE_WAIT_NANOS = TimeUnit.SECONDS.toNanos(7);
     private static final long UPGRADE_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -60,8 +62,14 @@ public final class ClusterClient {
     private volatile boolean hasLostWatch;
 
     /// The node that responded for a group last, and the time of the log that it told.
-    private record Contact(int leader, long timeMicros) {
-        static final Contact NONE = new Contact(-1, 0);
+    ///
+    /// @param heardNanos when it responded, by the client's clock
+    private record Contact(int leader, long timeMicros, long heardNanos) {
+        static final Contact NONE = new Contact(-1, 0, 0);
+
+        Contact with(int otherLeader) {
+            return new Contact(otherLeader, timeMicros, heardNanos);
+        }
     }
 
     private static final class Lane {
@@ -151,9 +159,11 @@ public final class ClusterClient {
         if (operation.isQuery()) {
             return askSince(since, place.group(), new Request.Propose(Command.repeatable(place.slot(), operation)), deadline).response();
         }
-        if (hasLostWatch) {
+        if (hasLostWatch || isIdle(place.group())) {
             // A waiter would send its next attempt into the silence, and end in doubt. A query just fails, and the waiter goes on.
-            Response _ = runSince(LogPosition.NONE, place, Operation.Configure.NOTHING, deadline);
+            // Without a recent time of the log, the group could not tell a retry from that of a command which it has forgotten.
+            Operation query = place.group() == Place.CATALOGUE.group() ? new Operation.Find("") : new Operation.Count();
+            Response _ = runSince(LogPosition.NONE, place, query, deadline);
             hasLostWatch = false;
         }
         if (!Uninterruptibles.tryAcquireUninterruptibly(lanesLeft, deadline.remaining())) {
@@ -166,6 +176,11 @@ public final class ClusterClient {
             idle.addFirst(lane);
             lanesLeft.release();
         }
+    }
+
+    private boolean isIdle(int group) {
+        Contact last = contact(group);
+        return last.timeMicros == 0 || pacing.clock().getAsLong() - last.heardNanos > IDLE_NANOS;
     }
 
     private Response runOnce(Lane lane, LogPosition since, Place place, Operation operation, Deadline deadline) {
@@ -227,11 +242,12 @@ public final class ClusterClient {
         try {
             Response response = search.send(body, since);
             // An earlier time is always safe, and a later one may be from before a restore.
-            contacts.put(group, new Contact(search.node(), response.timeMicros() != 0 ? response.timeMicros() : contact(group).timeMicros));
+            contacts.put(group, response.timeMicros() == 0 ? contact(group).with(search.node())
+                    : new Contact(search.node(), response.timeMicros(), pacing.clock().getAsLong()));
             return new Reply(search.node(), response);
         } catch (LeaseException e) {
             // Otherwise callers with short timeouts would spend all of them on a silent node, again and again.
-            contacts.put(group, new Contact(-1, contact(group).timeMicros));
+            contacts.put(group, contact(group).with(-1));
             throw e;
         }
     }

@@ -134,7 +134,8 @@ final class LeaderSearch {
         // The last moments of the timeout are too short even for a refusal, and would put a change in doubt that no node has taken.
         Deadline end = isChange && !isInDoubt ? deadline.leaving(ClusterClient.ATTEMPT_NANOS) : deadline;
         try {
-            return peers.call(node, request, Duration.ofNanos(Math.clamp(end.remainingNanos(), 1, limitNanos)));
+            Duration timeout = Duration.ofNanos(Math.clamp(end.remainingNanos(), 1, limitNanos));
+            return isChange ? peers.callLeader(node, group, request, timeout, end) : peers.call(node, request, timeout);
         } catch (NodeUnavailableException | OutcomeUnknownException e) {
             isInDoubt |= isChange && e.effect() == LeaseException.Effect.UNKNOWN;
             attemptNanos += deadline.elapsedNanos() - startNanos >= limitNanos ? limitNanos / 2 : 0;

@@ -4,7 +4,7 @@ import com.google.common.base.Throwables;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.Session;
-import io.leasehold.lease.call.Caller;
+import io.leasehold.lease.internal.resident.ResidentCaller;
 import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.structures.internal.replicated.protocol.Request;
 import java.time.Duration;
@@ -35,7 +35,7 @@ public final class Links {
     /// An open session, and the way to call its node.
     ///
     /// @param takesPremises true until the node has shown to be of 0.3.0 or earlier
-    public record Link(Session session, Caller caller, AtomicBoolean takesPremises) {
+    public record Link(Session session, ResidentCaller caller, AtomicBoolean takesPremises) {
     }
 
     private record Attempt(CompletableFuture<Link> link, int route, long startNanos) {
@@ -90,7 +90,8 @@ public final class Links {
         if (!session.isDurable() || !session.nodes().contains(node)) {
             throw NodeUnavailableException.of("its address leads to another node, or to one without --data", null);
         }
-        return new Link(session, session.caller(session.open(Request.TARGET)).orElseThrow(), new AtomicBoolean(true));
+        return new Link(session, (ResidentCaller) session.caller(session.open(Request.TARGET)).orElseThrow(),
+                new AtomicBoolean(true));
     }
 
     /// Has the next attempt take another route, since this one leads to another cluster.

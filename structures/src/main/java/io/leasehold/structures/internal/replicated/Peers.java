@@ -1,5 +1,6 @@
 package io.leasehold.structures.internal.replicated;
 
+import com.google.common.collect.Comparators;
 import com.google.common.collect.Maps;
 import com.google.common.collect.Sets;
 import io.leasehold.lease.CapacityException;
@@ -16,6 +17,7 @@ import io.leasehold.structures.internal.replicated.protocol.Layout;
 import io.leasehold.structures.internal.replicated.protocol.Place;
 import io.leasehold.structures.internal.replicated.protocol.Request;
 import io.leasehold.structures.internal.replicated.protocol.Response;
+import io.leasehold.structures.internal.retry.Deadline;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -38,6 +40,7 @@ import org.jspecify.annotations.Nullable;
 public final class Peers {
     private static final Duration CONNECT_WAIT = Duration.ofMillis(300);
     private static final Duration DESCRIBE_TIMEOUT = Duration.ofSeconds(2);
+    private static final Supplier<Duration> NO_EXTENSION = () -> Duration.ZERO;
 
     private final Seeds seeds;
     private final Links links;
@@ -83,6 +86,10 @@ public final class Peers {
         /// As [Links#reject].
         default void reject(int node) {
         }
+    }
+
+    private interface Exchange {
+        Response run(Links.Link link, byte[] request);
     }
 
     public Peers(Seeds seeds, LongSupplier clock) {
@@ -210,12 +217,33 @@ public final class Peers {
     /// @throws OutcomeUnknownException if the request was sent, and its response was lost
     /// @throws NodeUnavailableException if it was not sent, or the node belongs to another cluster
     public Response call(int node, byte[] request, Duration timeout) {
-        return call(node, request, CONNECT_WAIT, timeout);
+        return call(node, request, CONNECT_WAIT, timeout, (link, bytes) -> callBySession(node, link, bytes, timeout, NO_EXTENSION));
     }
 
-    private Response call(int node, byte[] request, Duration connectWait, Duration timeout) {
+    /// As [#call], but waits until `deadline` for as long as the node confirms that it leads `group`. To give up on a leader that is only
+    /// slow would add to its load, and put the request in doubt.
+    Response callLeader(int node, int group, byte[] request, Duration timeout, Deadline deadline) {
+        // The question takes the second half, so a silent node costs no more than `timeout`.
+        Duration half = timeout.dividedBy(2).plusNanos(1);
+        return call(node, request, CONNECT_WAIT, timeout, (link, bytes) -> callBySession(node, link, bytes, half,
+                () -> deadline.isOver() || !leads(node, link, group, Comparators.min(half, deadline.remaining())) ? Duration.ZERO
+                        : Comparators.min(half, deadline.remaining())));
+    }
+
+    /// It asks on the link of the request, since another link says nothing about that one.
+    private static boolean leads(int node, Links.Link link, int group, Duration timeout) {
+        try {
+            byte[] describe = new Request(0, 0, new Request.Describe()).encode();
+            return callBySession(node, link, describe, timeout, NO_EXTENSION).answer() instanceof Answer.Status status
+                    && status.replicas().stream().anyMatch(replica -> replica.group() == group && replica.leader() == node);
+        } catch (LeaseException _) {
+            return false;
+        }
+    }
+
+    private Response call(int node, byte[] request, Duration connectWait, Duration timeout, Exchange exchange) {
         byte[] bytes = shortcut.call(node, request, timeout);
-        Response response = bytes != null ? Response.decode(bytes) : callInItsVersion(node, links.to(node, connectWait), request, timeout);
+        Response response = bytes != null ? Response.decode(bytes) : callInItsVersion(links.to(node, connectWait), request, exchange);
         if (response.answer() instanceof Answer.OtherCluster) {
             shortcut.reject(node);
             links.reject(node);
@@ -224,20 +252,20 @@ public final class Peers {
         return response;
     }
 
-    private static Response callInItsVersion(int node, Links.Link link, byte[] request, Duration timeout) {
+    private static Response callInItsVersion(Links.Link link, byte[] request, Exchange exchange) {
         if (link.takesPremises().get()) {
-            Response response = callBySession(node, link, request, timeout);
+            Response response = exchange.run(link, request);
             if (!response.answer().equals(Request.PREMISE_UNKNOWN)) {
                 return response;
             }
             link.takesPremises().set(false);
         }
-        return callBySession(node, link, Request.withoutPremise(request), timeout);
+        return exchange.run(link, Request.withoutPremise(request));
     }
 
-    private static Response callBySession(int node, Links.Link link, byte[] request, Duration timeout) {
+    private static Response callBySession(int node, Links.Link link, byte[] request, Duration timeout, Supplier<Duration> extension) {
         try {
-            return Response.decode(link.caller().callAndWait(Request.PROVIDER, request, true, timeout));
+            return Response.decode(link.caller().callAndWait(Request.PROVIDER, request, true, timeout, extension));
         } catch (IllegalStateException | LeaseExpiredException | NoSuchNameException | CapacityException e) {
             // These speak of the link, and not of the structure.
             throw NodeUnavailableException.of("node " + node + ": " + e.getMessage(), e);
@@ -263,7 +291,8 @@ public final class Peers {
 
     private Optional<Response> ask(int node, Request request, Duration timeout) {
         try {
-            return Optional.of(call(node, request.encode(), timeout, timeout));
+            return Optional.of(call(node, request.encode(), timeout, timeout,
+                    (link, bytes) -> callBySession(node, link, bytes, timeout, NO_EXTENSION)));
         } catch (LeaseException _) {
             return Optional.empty();
         }

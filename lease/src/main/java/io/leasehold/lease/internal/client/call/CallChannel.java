@@ -78,12 +78,12 @@ public final class CallChannel {
         this.callbacks = callbacks;
     }
 
-    /// Calls a provider on the heap or named memory with the id `allocation`, as [Caller#callAndWait] does.
-    byte[] callAndWait(long allocation, String provider, byte[] payload, boolean isUpdate, Duration timeout) {
+    /// Calls a provider on the heap or named memory with the id `allocation`, as `ResidentCaller` says.
+    byte[] callAndWait(long allocation, String provider, byte[] payload, boolean isUpdate, Duration timeout, Supplier<Duration> extension) {
         long timeoutNanos = SystemClock.nanosOf(timeout);
         ClientCall call = admit(new Request(ids.incrementAndGet(), provider, allocation, isUpdate, payload.length), payload, null);
         enqueue(call);
-        return await(call, timeoutNanos);
+        return await(call, timeoutNanos, extension);
     }
 
     /// How many calls the session has started.
@@ -138,7 +138,7 @@ public final class CallChannel {
 
     // The future of a call holds nothing but the exception that its caller is to get.
     @SuppressWarnings("UnusedException")
-    private byte[] await(ClientCall call, long timeoutNanos) {
+    private byte[] await(ClientCall call, long timeoutNanos, Supplier<Duration> extension) {
         if (!policy.await(call, this::poll, Caller.CALLS_MAX - slots.availablePermits())) {
             Line now = line;
             if (now != null) {
@@ -146,12 +146,15 @@ public final class CallChannel {
             }
         }
         try {
-            try {
-                return Uninterruptibles.getUninterruptibly(call.future(), timeoutNanos, TimeUnit.NANOSECONDS);
-            } catch (TimeoutException _) {
-                timeOut(call);
-                return Uninterruptibles.getUninterruptibly(call.future());
+            for (long waitNanos = timeoutNanos; waitNanos > 0; waitNanos = SystemClock.nanosOf(extension.get())) {
+                try {
+                    return Uninterruptibles.getUninterruptibly(call.future(), waitNanos, TimeUnit.NANOSECONDS);
+                } catch (TimeoutException _) {
+                    // The caller may have more time.
+                }
             }
+            timeOut(call);
+            return Uninterruptibles.getUninterruptibly(call.future());
         } catch (ExecutionException e) {
             throw (RuntimeException) Objects.requireNonNull(e.getCause());
         }

@@ -15,6 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// The ways on which a session calls its node. Each connects when it is first used. Thread-safe.
@@ -80,7 +81,12 @@ public final class SessionCalls {
 
         @Override
         public byte[] callAndWait(String provider, byte[] request, boolean isUpdate, Duration timeout) {
-            return channel.callAndWait(allocation, provider, request, isUpdate, timeout);
+            return callAndWait(provider, request, isUpdate, timeout, () -> Duration.ZERO);
+        }
+
+        @Override
+        public byte[] callAndWait(String provider, byte[] request, boolean isUpdate, Duration timeout, Supplier<Duration> extension) {
+            return channel.callAndWait(allocation, provider, request, isUpdate, timeout, extension);
         }
 
         @Override

@@ -1,0 +1,50 @@
+package io.leasehold.replication;
+
+import static io.leasehold.replication.TestCluster.LONG;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.leasehold.lease.NodeOptions;
+import io.leasehold.structures.Codec;
+import io.leasehold.structures.Leasehold;
+import io.leasehold.testkit.Await;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/// A leader is slow for longer than an attempt may take, and then forgets its clients, since its responses are long.
+@Timeout(180)
+final class SlowLeaderTest {
+    private static final int KEYS = 120;
+    private static final byte[] DOCUMENT = new byte[1 << 20];
+
+    @Test
+    void itsClientsWait_andNoWriteEndsInDoubt(@TempDir Path root) {
+        try (TestCluster cluster = new TestCluster(root, 1, NodeOptions.ofMemory(384 << 20));
+                ExecutorService threads = Executors.newCachedThreadPool()) {
+            Leasehold client = cluster.connect();
+            Map<Integer, byte[]> map = client.map("documents", Codec.INT, Codec.BYTES).replicas(1).timeout(LONG).open();
+            var ledger = client.object("ledger", new Ledger()).replicas(1).timeout(LONG).open();
+            IntStream.range(0, KEYS).forEach(key -> map.put(key, DOCUMENT));
+            CompletableFuture<?> stall = CompletableFuture.runAsync(() -> ledger.apply(Ledger.Step.of(Ledger.Verb.STALL, 0)), threads);
+            List<CompletableFuture<Integer>> removals;
+            try {
+                Await.until(LONG, "the applier stalls", Ledger.STALLED::hasQueuedThreads);
+                long calls = client.session().roundTrips();
+                removals = IntStream.range(0, KEYS).mapToObj(key -> CompletableFuture.supplyAsync(() -> map.remove(key).length, threads))
+                        .toList();
+                Await.until(LONG, "the callers have lost patience", () -> client.session().roundTrips() > calls + 3 * KEYS);
+            } finally {
+                Ledger.STALLED.release();
+            }
+            stall.join();
+            assertThat(removals).allSatisfy(removal -> assertThat(removal.join()).isEqualTo(DOCUMENT.length));
+        }
+    }
+}
