@@ -8,8 +8,11 @@ import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.DurableNode;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.MemoryNode;
+import io.leasehold.lease.NamedMemory;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.NodeSettings;
+import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.lease.internal.ledger.Budget;
@@ -69,6 +72,8 @@ import org.jspecify.annotations.Nullable;
 public final class ReplicationNode implements DurableNode {
     private static final System.Logger LOG = System.getLogger(ReplicationNode.class.getName());
     private static final Duration ROUND = Duration.ofMillis(100);
+    /// They take a minute if each times out.
+    private static final int OWN_ATTEMPTS_MAX = 12;
     private static final Duration IDLE_ROUND = Duration.ofSeconds(5);
     private static final Duration STARTING_ROUND = Duration.ofMillis(10);
     private static final int ROUNDS_PER_POLL = 5;
@@ -214,7 +219,7 @@ public final class ReplicationNode implements DurableNode {
     @SuppressWarnings("FutureReturnValueIgnored") // The action cannot fail.
     private void open(List<String> members) {
         Session applier = connect(guard.applier());
-        applier.openOrCreate(Request.TARGET, Long.BYTES);
+        NamedMemory _ = askOwnNode(() -> applier.openOrCreate(Request.TARGET, Long.BYTES));
         Pacing pacing = new SystemSources(options.clock(), SystemSources.PACING.random());
         Tables memory = new Tables(applier, node.ledger().payer(""), pacing, random, this::requireFit);
         tables = memory;
@@ -291,13 +296,26 @@ public final class ReplicationNode implements DurableNode {
 
     private Session connect(String principal) {
         SessionOptions usual = SessionOptions.defaults();
-        Session session = Session.connect(node.address(), usual.withDevice(options.device().withAddress(options.device().host(), 0))
-                .withPrincipal(principal).withSpareQueuePairs(1), tls);
+        SessionOptions own = usual.withDevice(options.device().withAddress(options.device().host(), 0)).withPrincipal(principal);
+        Session session = askOwnNode(() -> Session.connect(node.address(), own.withSpareQueuePairs(1), tls));
         sessions.add(session);
         if (areSessionsClosed) {
             session.close();
         }
         return session;
+    }
+
+    /// The node is in this process, so a timeout only says that the machine is busy. To give up would add a restart to its load.
+    private <T> T askOwnNode(Supplier<T> repeatable) {
+        for (int attempt = 1; ; attempt++) {
+            try {
+                return repeatable.get();
+            } catch (NodeUnavailableException | OutcomeUnknownException e) {
+                if (attempt == OWN_ATTEMPTS_MAX || areSessionsClosed) {
+                    throw e;
+                }
+            }
+        }
     }
 
     private void keep(Admission admission, Neighbours neighbours, ClusterClient client, OutgoingStreams streams,
