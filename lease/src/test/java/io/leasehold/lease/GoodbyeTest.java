@@ -1,14 +1,19 @@
 package io.leasehold.lease;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.lease.internal.client.control.ControlCall;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.Link;
 import io.leasehold.testkit.Await;
 import io.leasehold.testsupport.Relay;
+import java.lang.foreign.MemorySegment;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -31,6 +36,30 @@ final class GoodbyeTest {
 
             closer.join();
             assertThat(session.isOpen()).isFalse();
+        }
+    }
+
+    /// A denial is not retryable, and sends its reader to the policy.
+    @Test
+    void aNodeThatClosesDeniesNoAccess() {
+        SessionOptions tcp = SessionOptions.defaults().withDevice(DeviceOptions.soft().withLinks(Link.TCP));
+        for (int round = 0; round < 10; round++) {
+            MemoryNode node = MemoryNode.start(NodeOptions.ofMemory(1 << 20));
+            try (Session session = Session.connect(node.address(), tcp.withTimeouts(Duration.ofSeconds(5), Duration.ofSeconds(1)))) {
+                RemoteAddress word = session.allocate(Long.BYTES);
+                // The node takes a while to revoke so many, and refuses the first meanwhile.
+                List<Lease> leases = Stream.generate(() -> session.acquireRead(word, Long.BYTES, Duration.ofSeconds(30))).limit(200)
+                        .toList();
+                Thread closer = Thread.ofPlatform().start(node::close);
+                assertThatThrownBy(() -> {
+                    while (true) {
+                        leases.getFirst().read(0, MemorySegment.ofArray(new long[1]));
+                    }
+                }).isInstanceOfAny(NodeUnavailableException.class, LeaseExpiredException.class);
+                Uninterruptibles.joinUninterruptibly(closer);
+            } finally {
+                node.close();
+            }
         }
     }
 }

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasehold.lease.CapacityException;
+import io.leasehold.lease.LeaseConflictException;
 import io.leasehold.lease.LeaseExpiredException;
 import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NodeOptions;
@@ -366,5 +367,23 @@ final class RemoteLockTest {
         awaitNames(node, 0);
         relay.restore();
         assertThat(attempt.get()).isTrue();
+    }
+
+    /// The node ends the leases of an attempt, and its device then refuses them.
+    @Test
+    void aContenderOutlastsDestroysOfItsLock() throws Exception {
+        String node = start(NODE);
+        RemoteLock lock = connect(node).lock("lock");
+        Session operator = connect(node).session();
+        Future<?> destroys = threads.submit(() -> IntStream.range(0, 3000).forEach(_ -> RemoteLock.destroy(operator, "lock")));
+        while (!destroys.isDone()) {
+            try {
+                long _ = tokenOfOneHold(lock);
+            } catch (LeaseExpiredException | LeaseConflictException _) {
+                // It has lost a hold, or each of many attempts.
+            }
+        }
+        destroys.get();
+        assertThat(tokenOfOneHold(lock)).isPositive();
     }
 }

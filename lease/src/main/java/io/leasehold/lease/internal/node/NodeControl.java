@@ -278,10 +278,8 @@ public final class NodeControl implements ControlLoop.Turns {
     public void end(@Nullable Throwable failure) {
         servers.all().forEach(Server::stop);
         String why = failure == null ? "the node is closing" : "the node has failed";
-        if (failure != null) {
-            // What is half done cannot be relied on: no key opens anything from here on, whatever else fails.
-            sessions.all().forEach(sessions::fence);
-        }
+        // No key opens anything from here on, whatever else fails. To revoke the leases first would have clients see denials.
+        sessions.all().forEach(sessions::fence);
         attempt("listening", () -> fabric.listener().close());
         // All are refused before the first session ends: what it held is granted to nobody any more.
         for (NodeSession session : sessions.all()) {

@@ -1,6 +1,7 @@
 package io.leasehold.structures.internal.lock;
 
 import com.google.common.collect.Comparators;
+import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.Batch;
 import io.leasehold.lease.Lease;
 import io.leasehold.lease.LeaseConflictException;
@@ -102,6 +103,9 @@ public final class Tenure implements Hold {
                 tenure.start(first);
                 first = null;
                 return Optional.of(tenure);
+            } catch (AccessDeniedException _) {
+                // The node has ended the leases. If its policy is the reason, it refuses the next attempt's first one.
+                return Optional.empty();
             }
         } catch (LeaseConflictException | LeaseExpiredException _) {
             return Optional.empty();
