@@ -147,7 +147,12 @@ final class ClusterNames {
     private static boolean isFinished(RemoteHeap copy) {
         long[] first = new long[1];
         try (Lease lease = copy.leaseChunk(copy.root(), Set.of(AccessRight.READ), Catalogue.TERM, Catalogue.TERM)) {
-            lease.read(0, MemorySegment.ofArray(first));
+            try {
+                lease.read(0, MemorySegment.ofArray(first));
+            } catch (AccessDeniedException _) {
+                // The policy has allowed the lease, so another client has destroyed the copy since.
+                return false;
+            }
         }
         return first[0] != 0;
     }

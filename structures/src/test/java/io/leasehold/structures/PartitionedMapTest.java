@@ -10,6 +10,7 @@ import com.google.common.collect.Maps;
 import com.google.common.collect.Sets;
 import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.LeaseConflictException;
+import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.NodeRestartedException;
@@ -33,6 +34,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
@@ -319,5 +321,35 @@ final class PartitionedMapTest {
         assertThat(client.list()).map(StructureInfo::name).containsExactlyInAnyOrder("catalogue/heap/x", "leasehold/m", "leasehold/page");
         assertThatIllegalStateException().isThrownBy(() -> cluster.operator(0, 1, 2).drain(1, false))
                 .withMessageContaining("[leasehold/page]");
+    }
+
+    /// The destroy ends the opener's leases on the table, which is no decision of a policy.
+    @Test
+    void anOpenerIsNotDeniedByADestroy() throws Exception {
+        cluster.start(0, 1, 2);
+        Leasehold operator = cluster.client(0, 1, 2);
+        Leasehold application = cluster.client(0, 1, 2);
+        List<LeaseException> failures = new ArrayList<>();
+        try (ExecutorService thread = Executors.newSingleThreadExecutor()) {
+            Future<?> destroys = thread.submit(() -> {
+                for (int destroyed = 0; destroyed < 60;) {
+                    try {
+                        operator.destroyMap("m");
+                        destroyed++;
+                    } catch (NoSuchNameException _) {
+                        // The application has yet to create it again.
+                    }
+                }
+            });
+            while (!destroys.isDone()) {
+                try {
+                    map(application).timeout(Duration.ofSeconds(1)).open().close();
+                } catch (LeaseException e) {
+                    failures.add(e);
+                }
+            }
+            destroys.get();
+        }
+        assertThat(failures).noneMatch(AccessDeniedException.class::isInstance);
     }
 }

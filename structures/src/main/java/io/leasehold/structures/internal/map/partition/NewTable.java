@@ -1,7 +1,6 @@
 package io.leasehold.structures.internal.map.partition;
 
 import io.leasehold.lease.CapacityException;
-import io.leasehold.lease.Lease;
 import io.leasehold.lease.LeaseRequest;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.Placement;
@@ -55,8 +54,8 @@ public record NewTable(Session now, RemoteHeap root, RandomGenerator random) {
         int count = partitions > 0 ? partitions
                 : (int) Math.min(traits.partitionsMax(), (long) Math.ceilDiv(PARTITIONS_MIN, nodes.size()) * nodes.size());
         int rootDepth = Math.min(options.maxDepth(), MapRoot.ROOT_DEPTH_MAX);
-        try (Lease lease = root.acquire(LeaseRequest.write(root.root(), TableImage.BYTES, TERM).withPatience(options.timeout())
-                .autoExtended())) {
+        LeaseRequest request = LeaseRequest.write(root.root(), TableImage.BYTES, TERM).withPatience(options.timeout()).autoExtended();
+        try (TableLease lease = new TableLease(root.acquire(request))) {
             TableImage found = TableImage.read(lease);
             if (!found.isBlank()) {
                 return found;

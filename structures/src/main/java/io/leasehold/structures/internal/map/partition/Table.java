@@ -3,7 +3,6 @@ package io.leasehold.structures.internal.map.partition;
 import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.AccessRight;
-import io.leasehold.lease.Lease;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.NodeUnavailableException;
@@ -209,7 +208,7 @@ public final class Table {
 
     /// Whether a node's policy lets this client change the map. If it does, only a seal can have refused a write.
     public boolean mayWrite(int node) {
-        try (Lease _ = TableImage.lease(at(node).openHeap(copyName()), AccessRight.ATOMIC)) {
+        try (TableLease _ = TableImage.lease(at(node).openHeap(copyName()), AccessRight.ATOMIC)) {
             return true;
         } catch (LeaseException e) {
             return !(e instanceof AccessDeniedException);
@@ -244,7 +243,7 @@ public final class Table {
 
     /// Replaces a partition that is lost, and returns false if another client was faster. Rivals must choose the same node.
     public boolean replace(Cell lost, Cell empty) {
-        try (Lease lease = TableImage.lease(at(empty.node()).openHeap(copyName()), AccessRight.ATOMIC)) {
+        try (TableLease lease = TableImage.lease(at(empty.node()).openHeap(copyName()), AccessRight.ATOMIC)) {
             long before = lease.compareAndSwap(TableImage.offsetOf(lost), lost.word(), empty.word());
             learn(before == lost.word() ? empty : new Cell(lost.index(), before));
             publish();

@@ -3,7 +3,6 @@ package io.leasehold.structures.internal.map.partition;
 import com.google.common.base.Preconditions;
 import com.google.common.primitives.Ints;
 import io.leasehold.lease.AccessRight;
-import io.leasehold.lease.Lease;
 import io.leasehold.lease.LeaseRequest;
 import io.leasehold.lease.RemoteHeap;
 import io.leasehold.structures.internal.map.layout.MapRoot;
@@ -56,7 +55,8 @@ public final class TableImage {
 
     /// Gives a root or a finished copy these traits, unless its own are as late, and returns those that it has then.
     static MapTraits offer(RemoteHeap heap, MapTraits traits) {
-        try (Lease lease = heap.acquire(LeaseRequest.write(heap.root(), BYTES, WRITE_TERM).withPatience(TERM).autoExtended())) {
+        LeaseRequest request = LeaseRequest.write(heap.root(), BYTES, WRITE_TERM).withPatience(TERM).autoExtended();
+        try (TableLease lease = new TableLease(heap.acquire(request))) {
             TableImage found = read(lease);
             if (found.isPartitioned() && found.model().traits().revision() >= traits.revision()) {
                 return found.model().traits();
@@ -69,13 +69,13 @@ public final class TableImage {
     }
 
     public static TableImage read(RemoteHeap heap) {
-        try (Lease lease = lease(heap, AccessRight.READ)) {
+        try (TableLease lease = lease(heap, AccessRight.READ)) {
             return read(lease);
         }
     }
 
     /// The first word comes first, since a creator writes that last.
-    static TableImage read(Lease root) {
+    static TableImage read(TableLease root) {
         TableImage image = new TableImage(new long[BYTES / Long.BYTES]);
         root.read(0, image.bytes().asSlice(0, Math.min(Long.BYTES, root.lengthBytes())));
         if (image.isPartitioned()) {
@@ -86,8 +86,8 @@ public final class TableImage {
         return image;
     }
 
-    static Lease lease(RemoteHeap heap, AccessRight right) {
-        return heap.leaseChunk(heap.root(), Set.of(right), TERM, TERM);
+    static TableLease lease(RemoteHeap heap, AccessRight right) {
+        return new TableLease(heap.leaseChunk(heap.root(), Set.of(right), TERM, TERM));
     }
 
     private MemorySegment bytes() {
@@ -134,13 +134,13 @@ public final class TableImage {
         return (long) (CELLS_WORD + cell.index()) * Long.BYTES;
     }
 
-    void writeRoot(Lease exclusive) {
+    void writeRoot(TableLease exclusive) {
         exclusive.write(Long.BYTES, bytes().asSlice(Long.BYTES));
         exclusive.write(0, bytes().asSlice(0, Long.BYTES));
     }
 
     public static void markComplete(RemoteHeap root) {
-        try (Lease lease = lease(root, AccessRight.ATOMIC)) {
+        try (TableLease lease = lease(root, AccessRight.ATOMIC)) {
             lease.compareAndSwap(COMPLETE_WORD * Long.BYTES, 0, 1);
         }
     }
@@ -151,7 +151,7 @@ public final class TableImage {
         if (later.isEmpty()) {
             return;
         }
-        try (Lease lease = lease(copy, AccessRight.ATOMIC)) {
+        try (TableLease lease = lease(copy, AccessRight.ATOMIC)) {
             for (Cell cell : later) {
                 for (long seen = found.cell(cell.index()).word(); seen < cell.word();) {
                     long before = lease.compareAndSwap(offsetOf(cell), seen, cell.word());
