@@ -408,4 +408,14 @@ class SessionTest {
                 LeaseExpiredException.class)
                 .hasMessageContaining("connect a new one");
     }
+
+    @Test
+    void aConnectThatIsInterruptedSaysSo() {
+        SessionOptions tcp = SessionOptions.defaults().withDevice(DeviceOptions.soft().withLinks(Link.TCP));
+        try (MemoryNode other = MemoryNode.start(NodeOptions.ofMemory(1 << 20))) {
+            Thread.currentThread().interrupt();
+            assertThatThrownBy(() -> Session.connect(other.address(), tcp)).hasMessageContaining("the thread was interrupted");
+            assertThat(Thread.interrupted()).isTrue();
+        }
+    }
 }

@@ -13,6 +13,7 @@ import java.net.InetSocketAddress;
 import java.net.SocketTimeoutException;
 import java.net.StandardSocketOptions;
 import java.nio.ByteBuffer;
+import java.nio.channels.ClosedByInterruptException;
 import java.nio.channels.ClosedChannelException;
 import java.nio.channels.SocketChannel;
 import java.nio.channels.UnresolvedAddressException;
@@ -192,7 +193,7 @@ final class TcpDialler implements PendingConnection {
             case SocketTimeoutException _ -> RdmaError.TIMEOUT;
             default -> RdmaError.UNREACHABLE;
         };
-        String told = cancelled;
+        String told = e instanceof ClosedByInterruptException ? "the thread was interrupted" : cancelled;
         return new RdmaException(error, describe(told != null ? told : String.valueOf(e.getMessage())), e);
     }
 
