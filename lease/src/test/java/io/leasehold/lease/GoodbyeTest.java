@@ -5,6 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.lease.internal.client.control.ControlCall;
+import io.leasehold.lease.internal.protocol.ControlMessage.Beat;
+import io.leasehold.lease.internal.protocol.ControlMessage.Failed;
+import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.Link;
 import io.leasehold.testkit.Await;
@@ -60,6 +63,16 @@ final class GoodbyeTest {
             } finally {
                 node.close();
             }
+        }
+    }
+
+    /// A client keeps trying only after that failure, and meets this case when a node restarts.
+    @Test
+    void aNodeThatForgetsASessionWhileItConnectsIsUnavailable() {
+        try (ScriptedNode node = new ScriptedNode(DeviceOptions.soft())) {
+            node.script = (_, request) -> request instanceof Beat ? new Failed(Reason.SESSION_ENDED, "it has restarted") : null;
+            assertThatThrownBy(() -> Session.connect(node.address(), SessionOptions.defaults()))
+                    .isInstanceOf(NodeUnavailableException.class);
         }
     }
 }

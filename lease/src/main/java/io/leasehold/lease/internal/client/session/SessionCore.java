@@ -4,6 +4,7 @@ import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.LeaseBacking;
 import io.leasehold.lease.LeaseException;
+import io.leasehold.lease.LeaseExpiredException;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.RemoteAddress;
 import io.leasehold.lease.SessionCounts;
@@ -152,7 +153,8 @@ public final class SessionCore implements Informant {
             if (e instanceof RdmaException refusal && refusal.isAuthenticationFailure()) {
                 throw AccessDeniedException.of(node + ": " + refusal.getCause().getMessage(), e);
             }
-            if (e instanceof RdmaException) {
+            // A node that closes or restarts meanwhile ends the session, which the caller has never had.
+            if (e instanceof RdmaException || e instanceof LeaseExpiredException) {
                 long millis = (SystemClock.NANOS.getAsLong() - start) / 1_000_000;
                 throw NodeUnavailableException.of(node + ": not connected after " + millis + " ms: " + e.getMessage()
                         + "; is the node up, and is this its address?", e);
