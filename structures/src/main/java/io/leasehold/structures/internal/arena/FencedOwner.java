@@ -81,7 +81,8 @@ final class FencedOwner implements AutoCloseable {
                 return;
             }
             if (deadline.isOver()) {
-                throw deadline.conflict("it is open elsewhere, and has one opener at a time", null);
+                throw deadline.conflict("it is open elsewhere, and has one opener at a time" + (deadline.timeoutNanos() > SILENCE_NANOS ? ""
+                        : "; if that opener has crashed, only a timeout of over 5 s lets another take over"), null);
             }
             deadline.pacing().pause(POLL_NANOS);
         }

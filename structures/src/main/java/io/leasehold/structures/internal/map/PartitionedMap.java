@@ -6,6 +6,7 @@ import com.google.common.base.Throwables;
 import com.google.common.collect.Lists;
 import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.LeaseException;
+import io.leasehold.lease.LeaseExpiredException;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.rdma.internal.shared.Threads;
@@ -104,7 +105,11 @@ final class PartitionedMap<K, V> implements UnreplicatedMap<K, V> {
         List<Partition<K, V>> reached = stated.applyTo(table.traits()).equals(table.traits()) ? List.of() : reachable();
         try {
             reached.forEach(partition -> partition.map().requireCurrentNodes("has " + table.traits() + ", which cannot change"));
-            table.revise(stated, MapRoot.limitOf(options).budget(pacing, "changing the settings of '" + table.name() + "'"));
+            Retry retry = new Retry("changing the settings of '" + table.name() + "'", MapRoot.limitOf(options), pacing);
+            Table _ = retry.run((failure, _) -> failure instanceof LeaseExpiredException, () -> {
+                table.revise(stated, retry.limit().budget(pacing, retry.what()));
+                return table;
+            });
             onEach(reached, partition -> partition.map().adopt(table.partitionTraits()));
         } catch (AccessDeniedException _) {
             // A reader takes the cache as it is.
