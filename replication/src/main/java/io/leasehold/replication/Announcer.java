@@ -6,6 +6,9 @@ import java.util.stream.IntStream;
 
 /// Has a node tell its clients who the members are, so that any one address leads them to all. One thread at a time uses it.
 final class Announcer {
+    /// Clients begin with the nodes up to this number as registrars.
+    private static final int LAST_FIRST_REGISTRAR = 2;
+
     private final MemoryNode node;
     private long version;
     private int highest;
@@ -28,7 +31,10 @@ final class Announcer {
         }
         // Clients expect a node at each lower number. Beside a node that has always been alone, those may be of another kind.
         hasHadPeers |= layout.members().size() > 1 || layout.members().getFirst().generation() > 0;
-        IntStream.rangeClosed(0, highest).filter(number -> hasHadPeers && layout.member(number).isEmpty())
+        // Once no founder is active, its roles would pass to an unused number before they pass to an added member.
+        boolean hasFounder = layout.members().stream().anyMatch(member -> member.isActive() && member.generation() == 0);
+        int last = hasFounder ? highest : Math.max(highest, LAST_FIRST_REGISTRAR);
+        IntStream.rangeClosed(0, last).filter(number -> hasHadPeers && layout.member(number).isEmpty())
                 .forEach(number -> node.announce(number, version, false, ""));
     }
 }

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import com.google.common.collect.Maps;
 import io.leasehold.lease.DurableNode;
+import io.leasehold.lease.internal.names.Roster;
 import io.leasehold.replication.disk.GroupFiles;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.GroupMoves;
@@ -157,6 +158,26 @@ final class GroupMovesTest {
                             List.of(all.get(0), "127.0.0.1:" + Ports.unused(), all.get(2)));
                     Leasehold later = Leasehold.connect(all.get(1))) {
                 assertThat(later.counter("counter").timeout(LONG).open().get()).isEqualTo(7);
+            }
+        }
+    }
+
+    /// Number 2 comes before an added member in the order of the roles, although no member has ever had it.
+    @Test
+    void theMemberThatReplacesTheFounderTakesItsRoles() {
+        try (TestCluster cluster = new TestCluster(root, 1)) {
+            Leasehold client = cluster.connect();
+            grow(cluster, client);
+            Await.until(LONG, "it has joined", () -> client.members().list().getLast().state() == Members.State.ACTIVE);
+            GroupMoves.of(client, LONG, lines::add).remove(0);
+
+            try (Leasehold later = Leasehold.connect(cluster.addresses().getLast())) {
+                Roster roster = later.session().cluster().roster();
+                Await.until(Duration.ofSeconds(20), "it is the only registrar", () -> {
+                    roster.refresh();
+                    return roster.registrars().equals(List.of(1));
+                });
+                assertThat(roster.lockNode()).isOne();
             }
         }
     }

@@ -59,6 +59,7 @@ public final class Partitions {
         roster.leaving().forEach(node -> progress.accept("node " + node + " is being drained, and takes nothing; if no `drain " + node
                 + "` is running, repeat it"));
         Balancer balancer = new Balancer(opener, progress);
+        vacateAbsentSuccessors(balancer);
         balancer.nameless().forEach((node, names) -> progress.accept("node " + node + " holds parts of " + names + ", to which no name"
                 + " leads; they stay until it restarts, or is drained with --discard"));
         opener.session().nodes().stream().filter(node -> !balancer.responds(node))
@@ -76,6 +77,18 @@ public final class Partitions {
             roster.vacate(absent);
             progress.accept("the cluster has no nodes " + absent + ", so the nodes " + roster.registrars().stream()
                     .filter(members::contains).toList() + " keep its names");
+        }
+    }
+
+    /// A cluster of two has no node 2, but that number gets the locks and the lost partitions before a node that has been replaced does.
+    /// The survey would have failed if a name led there.
+    private void vacateAbsentSuccessors(Balancer survey) {
+        int next = roster.lockNode();
+        if (!opener.session().isDurable() && next > opener.session().nodes().getLast() && !survey.hasPartitionsAt(next)) {
+            roster.vacate(List.of(next));
+            if (roster.lockNode() != next) {
+                vacateAbsentSuccessors(survey);
+            }
         }
     }
 
@@ -105,6 +118,7 @@ public final class Partitions {
             roster.discard(node);
         }
         Balancer rest = new Balancer(opener, progress);
+        vacateAbsentSuccessors(rest);
         if (discard) {
             rest.replaceLost(node);
         }

@@ -56,6 +56,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /// A map of an unreplicated cluster, whose nodes die, come and go.
@@ -351,5 +352,27 @@ final class PartitionedMapTest {
             destroys.get();
         }
         assertThat(failures).noneMatch(AccessDeniedException.class::isInstance);
+    }
+
+    /// Number 2 comes before a replaced node in the order of the roles, although no node has ever had it.
+    @ParameterizedTest
+    @CsvSource({"0, false", "0, true", "1, false", "1, true"})
+    void aClusterOfTwoWorksAfterBothOfItsFirstNodesHaveLeft(int replaced, boolean isDown) {
+        cluster.start(0, 1);
+        cluster.operator(0, 1).rebalance();
+        RemoteHashMap<Integer, Long> map = map(cluster.client(0, 1)).recreateIfLost().open();
+        cluster.operator(0, 1).drain(replaced, false);
+        cluster.stop(replaced);
+        cluster.start(replaced);
+        cluster.operator(0, 1).rebalance();
+        if (isDown) {
+            cluster.stop(1 - replaced);
+        }
+
+        cluster.operator(0, 1).drain(1 - replaced, isDown);
+
+        map.putAll(ENTRIES);
+        assertThat(map).isEqualTo(ENTRIES);
+        assertThat(cluster.client(0, 1).lock("lock").tryLock()).isTrue();
     }
 }

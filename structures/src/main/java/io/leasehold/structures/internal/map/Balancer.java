@@ -112,6 +112,10 @@ public final class Balancer {
         return names.containsKey(node);
     }
 
+    public boolean hasPartitionsAt(int node) {
+        return count(maps, node) > 0;
+    }
+
     /// The nodes that can take partitions.
     public List<Integer> targets() {
         return names.keySet().stream().filter(opener.session().roster()::isActive).toList();
