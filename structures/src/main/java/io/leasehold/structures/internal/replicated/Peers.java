@@ -40,7 +40,6 @@ import org.jspecify.annotations.Nullable;
 public final class Peers {
     private static final Duration CONNECT_WAIT = Duration.ofMillis(300);
     private static final Duration DESCRIBE_TIMEOUT = Duration.ofSeconds(2);
-    private static final Supplier<Duration> NO_EXTENSION = () -> Duration.ZERO;
 
     private final Seeds seeds;
     private final Links links;
@@ -217,7 +216,7 @@ public final class Peers {
     /// @throws OutcomeUnknownException if the request was sent, and its response was lost
     /// @throws NodeUnavailableException if it was not sent, or the node belongs to another cluster
     public Response call(int node, byte[] request, Duration timeout) {
-        return call(node, request, CONNECT_WAIT, timeout, (link, bytes) -> callBySession(node, link, bytes, timeout, NO_EXTENSION));
+        return call(node, request, CONNECT_WAIT, timeout, (link, bytes) -> callBySession(node, link, bytes, timeout, () -> Duration.ZERO));
     }
 
     /// As [#call], but waits until `deadline` for as long as the node confirms that it leads `group`. To give up on a leader that is only
@@ -234,7 +233,7 @@ public final class Peers {
     private static boolean leads(int node, Links.Link link, int group, Duration timeout) {
         try {
             byte[] describe = new Request(0, 0, new Request.Describe()).encode();
-            return callBySession(node, link, describe, timeout, NO_EXTENSION).answer() instanceof Answer.Status status
+            return callBySession(node, link, describe, timeout, () -> Duration.ZERO).answer() instanceof Answer.Status status
                     && status.replicas().stream().anyMatch(replica -> replica.group() == group && replica.leader() == node);
         } catch (LeaseException _) {
             return false;
@@ -292,7 +291,7 @@ public final class Peers {
     private Optional<Response> ask(int node, Request request, Duration timeout) {
         try {
             return Optional.of(call(node, request.encode(), timeout, timeout,
-                    (link, bytes) -> callBySession(node, link, bytes, timeout, NO_EXTENSION)));
+                    (link, bytes) -> callBySession(node, link, bytes, timeout, () -> Duration.ZERO)));
         } catch (LeaseException _) {
             return Optional.empty();
         }
