@@ -149,9 +149,9 @@ final class ClusterNames {
         try (Lease lease = copy.leaseChunk(copy.root(), Set.of(AccessRight.READ), Catalogue.TERM, Catalogue.TERM)) {
             try {
                 lease.read(0, MemorySegment.ofArray(first));
-            } catch (AccessDeniedException _) {
-                // The policy has allowed the lease, so another client has destroyed the copy since.
-                return false;
+            } catch (AccessDeniedException e) {
+                // The copy may still exist, and the caller would replace a name that seems lost. The next attempt tells.
+                throw LeaseExpiredException.of("the node has ended a lease on '" + copy.name() + "'; try again", e);
             }
         }
         return first[0] != 0;
