@@ -86,6 +86,7 @@ final class CrowdedNodeTest {
             var mails = (isReplicated ? queues.replicas(1) : queues).open();
             inParallel(150, key -> assertThat(documents.put(key, DOCUMENT)).isNull());
             inParallel(150, key -> assertThat(documents.remove(key)).isEqualTo(DOCUMENT));
+            assertThat(documents.mappingCount()).isZero();
             // The first principal's handle still has its responses kept.
             mails.add(1);
         }
