@@ -1,14 +1,12 @@
 package io.leasehold.replication;
 
 import io.leasehold.lease.MemoryNode;
+import io.leasehold.lease.internal.names.Roster;
 import io.leasehold.structures.internal.replicated.protocol.Layout;
 import java.util.stream.IntStream;
 
 /// Has a node tell its clients who the members are, so that any one address leads them to all. One thread at a time uses it.
 final class Announcer {
-    /// Clients begin with the nodes up to this number as registrars.
-    private static final int LAST_FIRST_REGISTRAR = 2;
-
     private final MemoryNode node;
     private long version;
     private int highest;
@@ -33,7 +31,7 @@ final class Announcer {
         hasHadPeers |= layout.members().size() > 1 || layout.members().getFirst().generation() > 0;
         // Once no founder is active, its roles would pass to an unused number before they pass to an added member.
         boolean hasFounder = layout.members().stream().anyMatch(member -> member.isActive() && member.generation() == 0);
-        int last = hasFounder ? highest : Math.max(highest, LAST_FIRST_REGISTRAR);
+        int last = hasFounder ? highest : Math.max(highest, Roster.REGISTRARS - 1);
         IntStream.rangeClosed(0, last).filter(number -> hasHadPeers && layout.member(number).isEmpty())
                 .forEach(number -> node.announce(number, version, false, ""));
     }

@@ -7,6 +7,9 @@ import java.util.function.Consumer;
 
 /// What a cluster's session knows of the members, and how an operator changes them. Thread-safe.
 public interface Roster {
+    /// How many nodes keep the catalogue. At first they are those with the lowest numbers.
+    int REGISTRARS = 3;
+
     /// The id of the cluster that the session has bound to, or 0 if its nodes state none. It asks nobody. The id changes only when a
     /// cluster that was founded anew has taken the place of the whole of that one.
     long cluster();
