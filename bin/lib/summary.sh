@@ -24,7 +24,8 @@ step() {
 # not_run TITLE REASON
 not_run() { summary_steps+=("not run  $1: $2"); }
 
-# summarise_module MODULE: prints its counts, and each test class that failed or skipped tests, with the first reason for skipping.
+# summarise_module MODULE: prints its counts, and each test class that failed or skipped tests, with the first failure and the first
+# reason for skipping. The end of the log may be all that is left of a run, so it has to say what failed.
 summarise_module() {
   { find "$root/$1/target/surefire-reports" -name 'TEST-*.xml' -newer "$summary_stamp" -exec cat {} + 2>/dev/null || true; } |
     awk -v module="$1" '
@@ -32,8 +33,11 @@ summarise_module() {
         return match($0, " " name "=\"[^\"]*") ? substr($0, RSTART + length(name) + 3, RLENGTH - length(name) - 3) : ""
       }
       /<testsuite / { class = attribute("name"); sub(/.*\./, "", class) }
-      /^ *<testcase / { tests++ }
-      /^ *<(failure|error)[ >]/ { failed++; failures[class]++ }
+      /^ *<testcase / { tests++; test = attribute("name") }
+      /^ *<(failure|error)[ >]/ {
+        failed++
+        if (!failures[class]++) causes[class] = test ": " attribute("type") ": " substr(attribute("message"), 1, 600)
+      }
       /^ *<skipped/ {
         skipped++
         if (!skips[class]++) {
@@ -45,7 +49,7 @@ summarise_module() {
       END {
         if (tests == 0) printf "  %-24s no test ran\n", module
         else printf "  %-24s %5d passed, %d failed, %d skipped\n", module, tests - failed - skipped, failed, skipped
-        for (class in failures) printf "      FAILED  %d of %s\n", failures[class], class
+        for (class in failures) printf "      FAILED  %d of %s, first %s\n", failures[class], class, causes[class]
         for (class in skips) printf "      skipped %d of %s: %s\n", skips[class], class, reasons[class]
       }'
 }
