@@ -29,6 +29,7 @@ import io.leasehold.structures.internal.map.partition.Table;
 import io.leasehold.structures.internal.map.partition.TableImage;
 import io.leasehold.structures.internal.retry.SystemSources;
 import io.leasehold.testkit.Await;
+import io.leasehold.testsupport.Relay;
 import io.leasehold.testsupport.Tier;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -374,5 +375,27 @@ final class PartitionedMapTest {
         map.putAll(ENTRIES);
         assertThat(map).isEqualTo(ENTRIES);
         assertThat(cluster.client(0, 1).lock("lock").tryLock()).isTrue();
+    }
+
+    @Test
+    void aClientFindsANodeWhoseReturnItHasMissed_whenNoOtherIsLeft() throws IOException {
+        Relay toOne = cluster.relay(1);
+        cluster.advertised.put(1, toOne);
+        cluster.start(0, 1);
+        cluster.operator(0, 1).rebalance();
+        Leasehold client = cluster.client(cluster.list(0) + "," + toOne.address());
+        RemoteHashMap<Integer, Long> map = map(client).timeout(PATIENCE).open();
+        map.putAll(ENTRIES);
+        cluster.operator(0, 1).drain(0, false);
+        cluster.stop(0);
+        client.session().roster().refresh();
+        assertThat(client.session().nodes()).containsExactly(1);
+
+        toOne.cut();
+        cluster.start(0);
+        cluster.operator(0, 1).rebalance();
+        cluster.operator(0, 1).drain(1, false);
+
+        assertThat(map).isEqualTo(ENTRIES);
     }
 }

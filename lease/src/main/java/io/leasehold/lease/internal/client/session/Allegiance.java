@@ -326,6 +326,15 @@ public final class Allegiance {
                 responses -> responses.size() >= needed, Duration.ZERO);
     }
 
+    /// A number that has left may have a new node, and all members that could have said so may have gone since. The groups of a durable
+    /// cluster are searched in their own way.
+    void askFormerMembers() {
+        if (!members.isDurable) {
+            Map<Integer, Boolean> _ = Canvass.of(members.formerMembers().keySet().stream().limit(Election.VOTERS_MAX).toList(),
+                    this::tryLearn, _ -> false, Duration.ZERO);
+        }
+    }
+
     private Optional<Boolean> tryLearn(int node) {
         for (EndpointAddress address : members.likelyRoutes(node)) {
             if (enquirer.ask(address, found -> Optional.of(!found.offers(Feature.STANDING) || learnFrom(found).isInformed()))

@@ -171,10 +171,12 @@ public final class ClusterNodes implements SessionNodes, Companions.Group {
             List<SessionCore> open = connected().map(SessionLife::current)
                     .filter(core -> core.state().isOpen() && !members.hasLeft(core.node())).toList();
             int count = polls.incrementAndGet();
+            boolean isIdleTurn = seeds.isList() && count % IDLE_POLLS == 0;
             if (!open.isEmpty()) {
                 sessionRoster().learnFrom(open.get(Math.floorMod(count, open.size())));
-            } else if (seeds.isList() && count % IDLE_POLLS == 0) {
-                boolean _ = order(Placement.anywhere()).stream().anyMatch(sessionRoster()::tryLearn);
+            } else if (isIdleTurn ? order(Placement.anywhere()).stream().noneMatch(sessionRoster()::tryLearn)
+                    : numbers().stream().noneMatch(this::seemsWell)) {
+                allegiance.askFormerMembers();
             }
         } catch (LeaseException | IllegalStateException e) {
             LOG.log(System.Logger.Level.DEBUG, "the next poll of the roster asks another node", e);
