@@ -3,9 +3,9 @@ package io.leasehold.structures;
 import com.google.common.base.Preconditions;
 import com.google.common.math.LongMath;
 import io.leasehold.lease.Session;
+import io.leasehold.lease.internal.names.ReservedNames;
 import io.leasehold.structures.internal.arena.ArenaType;
 import io.leasehold.structures.internal.arena.FaultHandler;
-import io.leasehold.structures.internal.arena.NamedStore;
 import io.leasehold.structures.internal.arena.PagedMemory;
 import io.leasehold.structures.internal.arena.Pages;
 import io.leasehold.structures.internal.arena.ReplicatedStore;
@@ -51,7 +51,7 @@ public final class RemoteArena implements AutoCloseable {
         return Leasehold.on(session).arena();
     }
 
-    /// Frees the named arena, even if it has lost a part. A replicated one goes even if it is open.
+    /// Frees the named arena, even if it has lost a part or its name. A replicated one goes even if it is open.
     ///
     /// @throws io.leasehold.lease.NoSuchNameException if there is none
     /// @throws io.leasehold.lease.LeaseConflictException if it stays open until the default timeout
@@ -239,7 +239,7 @@ public final class RemoteArena implements AutoCloseable {
 
     /// The name of the arena that would keep a part in the named memory `memory`, for tools that copy named memory.
     public static Optional<String> ownerOfPart(String memory) {
-        return NamedStore.ownerOf(memory);
+        return ReservedNames.arenaOf(memory);
     }
 
     boolean isClosed() {

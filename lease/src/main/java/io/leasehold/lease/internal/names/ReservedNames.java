@@ -34,6 +34,7 @@ public final class ReservedNames {
     private static final Pattern SUFFIXES = Pattern.compile("(@[0-9a-f]{6,14})?(~[0-9a-f]{6,16})?\\z");
     private static final Pattern PART = Pattern.compile(".+@[0-9a-f]{9,14}", Pattern.DOTALL);
     private static final Pattern PIECE = Pattern.compile("(.+@[0-9a-f]{1,14})~([0-9a-f]{16})", Pattern.DOTALL);
+    private static final Pattern ARENA_PART = Pattern.compile("(.+)/(cluster-)?part-[0-9a-f]{16}", Pattern.DOTALL);
     private static final long LIFE_MASK = (1L << 53) - 1;
 
     private ReservedNames() {
@@ -74,6 +75,16 @@ public final class ReservedNames {
     /// The heap that `name` is a piece of.
     public static Optional<String> ownerOf(String name) {
         return Optional.of(PIECE.matcher(name)).filter(Matcher::matches).map(piece -> piece.group(1));
+    }
+
+    /// The arena that would have a part of this name.
+    public static Optional<String> arenaOf(String name) {
+        return Optional.of(ARENA_PART.matcher(name)).filter(Matcher::matches).map(part -> part.group(1));
+    }
+
+    /// As [#arenaOf], but only for the arenas of a cluster.
+    public static Optional<String> clusterArenaOf(String name) {
+        return Optional.of(ARENA_PART.matcher(name)).filter(part -> part.matches() && part.group(2) != null).map(part -> part.group(1));
     }
 
     public static long idOf(String piece) {

@@ -1,6 +1,7 @@
 package io.leasehold.structures.internal.arena;
 
 import io.leasehold.lease.NamedMemory;
+import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.Session;
 import io.leasehold.structures.internal.retry.TimeLimit;
 import io.leasehold.structures.internal.type.Description;
@@ -25,6 +26,21 @@ public record ArenaType(String name) implements StructureType {
 
     @Override
     public void destroy(Opener opener, String arena) {
-        NamedStore.destroy(new Nodes(opener.session(), TimeLimit.DEFAULT, opener.pacing()), arena, opener.pacing().random());
+        try {
+            NamedStore.destroy(nodesOf(opener), arena, opener.pacing().random());
+        } catch (NoSuchNameException e) {
+            if (!freeOrphanedParts(opener, arena)) {
+                throw e;
+            }
+        }
+    }
+
+    /// Frees the parts of an arena whose header is gone, and returns whether there were any.
+    public static boolean freeOrphanedParts(Opener opener, String arena) {
+        return OrphanedParts.free(nodesOf(opener), arena);
+    }
+
+    private static Nodes nodesOf(Opener opener) {
+        return new Nodes(opener.session(), TimeLimit.DEFAULT, opener.pacing());
     }
 }

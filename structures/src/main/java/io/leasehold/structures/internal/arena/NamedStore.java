@@ -8,6 +8,7 @@ import io.leasehold.lease.NamedMemory;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.Session;
+import io.leasehold.lease.internal.names.ReservedNames;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -18,8 +19,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// Keeps an arena in named memory: a [header][Ownership] under the arena's name, and *parts* with random ids under names of their nodes.
@@ -27,7 +26,6 @@ import org.jspecify.annotations.Nullable;
 public final class NamedStore implements Store<Store.Leasable> {
     private static final System.Logger LOG = System.getLogger(NamedStore.class.getName());
     private static final int RESERVE_BYTES_MIN = 32 << 10;
-    private static final Pattern PART = Pattern.compile("(?s)(.+)/(cluster-)?part-[0-9a-f]{16}");
 
     private final Nodes nodes;
     private final String name;
@@ -55,19 +53,13 @@ public final class NamedStore implements Store<Store.Leasable> {
         return new NamedStore(nodes, name, nodes.retry(() -> nodes.all().openOrCreate(name, Ownership.HEADER_BYTES)), random);
     }
 
-    /// The arena that would have a part of this name.
-    public static Optional<String> ownerOf(String memory) {
-        Matcher part = PART.matcher(memory);
-        return part.matches() ? Optional.of(part.group(1)) : Optional.empty();
-    }
-
     /// A cluster and each of its nodes have separate namespaces, so both may have an arena of one name.
     private static String prefixOf(String arena, Session session) {
         return arena + (session.isOfCluster() ? "/cluster-part-" : "/part-");
     }
 
     static boolean isPart(String memory, String arena, Session session) {
-        return memory.startsWith(prefixOf(arena, session)) && ownerOf(memory).equals(Optional.of(arena));
+        return memory.startsWith(prefixOf(arena, session)) && ReservedNames.arenaOf(memory).equals(Optional.of(arena));
     }
 
     /// Frees an arena that nobody has open, even if it is damaged or has lost parts.

@@ -11,6 +11,7 @@ import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.RemoteHeap;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.internal.names.ReservedNames;
+import io.leasehold.structures.internal.arena.ArenaType;
 import io.leasehold.structures.internal.lock.ClusterLocks;
 import io.leasehold.structures.internal.lock.LockType;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
@@ -50,6 +51,10 @@ public final class Inventory {
         @Override
         public void destroy(Opener opener, String other) {
             opener.destroying(other, TimeLimit.DEFAULT, isHeap ? now -> now.destroyHeap(other) : now -> now.freeNamed(other));
+            if (!isHeap) {
+                // It may have been the header of an arena.
+                boolean _ = ArenaType.freeOrphanedParts(opener, other);
+            }
         }
     }
 

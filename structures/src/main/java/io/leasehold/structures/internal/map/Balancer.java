@@ -31,6 +31,7 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Decides which partitions of a cluster's maps move where. It serves one command, and starts from whatever it finds.
@@ -132,11 +133,21 @@ public final class Balancer {
 
     /// What each node holds of structures that no registrar knows, as after all of those have restarted.
     public Map<Integer, List<String>> nameless() {
-        return Maps.filterValues(Maps.transformValues(names, entries -> entries.stream()
-                .filter(entry -> !ReservedNames.isLock(entry.name(), entry.bytes()) && !ReservedNames.isInternal(entry))
+        return Maps.filterValues(Maps.transformValues(names, entries -> Stream.concat(namelessParts(entries), namelessArenas(entries))
+                .distinct().sorted().toList()), some -> !some.isEmpty());
+    }
+
+    private Stream<String> namelessParts(List<NameEntry> entries) {
+        return entries.stream().filter(entry -> !ReservedNames.isLock(entry.name(), entry.bytes()) && !ReservedNames.isInternal(entry))
                 .map(NameEntry::name).filter(ReservedNames::isOfCluster)
                 .filter(name -> !named.contains(ReservedNames.ownerOf(name).orElse(name))).map(ReservedNames::withoutSuffixes)
-                .filter(name -> !named.contains(name)).distinct().sorted().toList()), some -> !some.isEmpty());
+                .filter(name -> !named.contains(name));
+    }
+
+    private Stream<String> namelessArenas(List<NameEntry> entries) {
+        Set<String> known = named.stream().map(ReservedNames::withoutSuffixes).collect(Collectors.toSet());
+        return entries.stream().flatMap(entry -> ReservedNames.clusterArenaOf(entry.name()).stream())
+                .filter(arena -> !known.contains(arena));
     }
 
     /// The maps of which a node has partitions, or copies that a move may yet put in their place.

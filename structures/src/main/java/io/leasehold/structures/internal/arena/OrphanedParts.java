@@ -1,0 +1,55 @@
+package io.leasehold.structures.internal.arena;
+
+import io.leasehold.lease.NameEntry;
+import io.leasehold.lease.NoSuchNameException;
+import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.lease.Session;
+import java.util.HashMap;
+import java.util.Map;
+
+/// Frees the parts of a named arena that has lost its header, so that no owner can free them.
+final class OrphanedParts {
+    private static final System.Logger LOG = System.getLogger(OrphanedParts.class.getName());
+
+    private OrphanedParts() {
+    }
+
+    /// Returns false if the nodes that respond have no part, or the arena has a header.
+    static boolean free(Nodes nodes, String arena) {
+        Map<String, Integer> parts = list(nodes, arena);
+        // This comes after the listing, so the list has no part of a later arena of that name.
+        if (parts.isEmpty() || hasHeader(nodes, arena)) {
+            return false;
+        }
+        parts.forEach((part, node) -> {
+            try {
+                nodes.at(node).freeNamed(part);
+            } catch (NoSuchNameException _) {
+                // The opener of a later arena frees them too.
+            }
+        });
+        return true;
+    }
+
+    private static Map<String, Integer> list(Nodes nodes, String arena) {
+        Session all = nodes.retry(nodes::all);
+        Map<String, Integer> parts = new HashMap<>();
+        for (int node : all.nodes()) {
+            try {
+                nodes.at(node).names().stream().map(NameEntry::name).filter(part -> NamedStore.isPart(part, arena, all))
+                        .forEach(part -> parts.put(part, node));
+            } catch (NodeUnavailableException | UnsupportedOperationException e) {
+                LOG.log(System.Logger.Level.DEBUG, "node " + node + " may keep parts of '" + arena + "'", e);
+            }
+        }
+        return parts;
+    }
+
+    private static boolean hasHeader(Nodes nodes, String arena) {
+        try {
+            return nodes.retry(() -> nodes.all().open(arena)).lengthBytes() == Ownership.HEADER_BYTES;
+        } catch (NoSuchNameException _) {
+            return false;
+        }
+    }
+}

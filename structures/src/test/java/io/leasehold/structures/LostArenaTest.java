@@ -1,0 +1,78 @@
+package io.leasehold.structures;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.leasehold.lease.NameEntry;
+import io.leasehold.lease.NoSuchNameException;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/// A named arena whose header is at a node that has died, while other nodes have its parts.
+@Timeout(120)
+final class LostArenaTest {
+    @AutoClose
+    private final ChangingCluster cluster = new ChangingCluster();
+    private int home;
+
+    @BeforeEach
+    void loseTheHeader() {
+        cluster.start(0, 1, 2);
+        cluster.operator(0, 1, 2).rebalance();
+        Leasehold client = cluster.client(0, 1, 2);
+        try (RemoteArena arena = client.arena().named("heap").open()) {
+            for (int region = 0; region < 6; region++) {
+                arena.putLong(arena.malloc(4 << 20), 1);
+                arena.flush();
+            }
+        }
+        home = client.session().open("heap").address().node();
+        cluster.stop(home);
+        assertThat(parts()).isNotEmpty();
+    }
+
+    private List<String> parts() {
+        return cluster.nodes.keySet().stream().flatMap(node -> cluster.client(node).session().names().stream()).map(NameEntry::name)
+                .filter(name -> RemoteArena.ownerOfPart(name).equals(Optional.of("heap"))).toList();
+    }
+
+    @Test
+    void destroyingItWhileItIsUnreachableFreesItsOtherParts() {
+        Leasehold client = cluster.client(0, 1, 2);
+        StructureInfo unreachable = client.list().getFirst();
+        assertThat(unreachable).hasToString("unreachable 'heap'");
+
+        client.destroy(unreachable);
+
+        assertThat(parts()).isEmpty();
+    }
+
+    @Test
+    void afterARestartItsPartsAreReported_andCanBeDestroyed() {
+        cluster.start(home);
+        cluster.operator(0, 1, 2).rebalance();
+        assertThat(cluster.progress).anyMatch(line -> line.contains("holds parts of [heap]"));
+        Leasehold client = cluster.client(0, 1, 2);
+
+        RemoteArena.destroy(client.session(), "heap");
+
+        assertThat(parts()).isEmpty();
+        assertThatThrownBy(() -> RemoteArena.destroy(client.session(), "heap")).isInstanceOf(NoSuchNameException.class);
+    }
+
+    @Test
+    void thePartsOfItsSuccessorAreNotReported() {
+        cluster.start(home);
+        try (RemoteArena arena = cluster.client(0, 1, 2).arena().named("heap").open()) {
+            arena.putLong(arena.malloc(Long.BYTES), 1);
+        }
+
+        cluster.operator(0, 1, 2).rebalance();
+
+        assertThat(cluster.progress).noneMatch(line -> line.contains("holds parts"));
+    }
+}
