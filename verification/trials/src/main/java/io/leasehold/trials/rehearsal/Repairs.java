@@ -103,6 +103,8 @@ final class Repairs {
 
     /// Destroys all structures, and waits until the nodes have their memory back.
     void destroyAll() {
+        // A client that has yet to reconnect to a node would give up the name, and leave that node its memory.
+        Await.until(Site.HANG, "the operator's client reaches all nodes", this::reachesAll);
         destroy(found -> found.kind() != StructureInfo.Kind.LOCK);
         AtomicReference<List<NodeUsage>> last = new AtomicReference<>(List.of());
         if (!Await.holdsWithin(Site.HANG, () -> {
@@ -112,6 +114,14 @@ final class Repairs {
             return usage.stream().allMatch(node -> node.memoryBytes() - node.freeBytes() < USED_BYTES_MAX);
         })) {
             throw new AssertionError("memory stays in use after all is destroyed: " + last);
+        }
+    }
+
+    private boolean reachesAll() {
+        try {
+            return observer.session().successor(Site.HANG).usage().size() >= site.nodes.size();
+        } catch (LeaseException _) {
+            return false;
         }
     }
 
