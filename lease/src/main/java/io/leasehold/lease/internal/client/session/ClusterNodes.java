@@ -171,11 +171,14 @@ public final class ClusterNodes implements SessionNodes, Companions.Group {
             List<SessionCore> open = connected().map(SessionLife::current)
                     .filter(core -> core.state().isOpen() && !members.hasLeft(core.node())).toList();
             int count = polls.incrementAndGet();
-            boolean isIdleTurn = seeds.isList() && count % IDLE_POLLS == 0;
             if (!open.isEmpty()) {
                 sessionRoster().learnFrom(open.get(Math.floorMod(count, open.size())));
-            } else if (isIdleTurn ? order(Placement.anywhere()).stream().noneMatch(sessionRoster()::tryLearn)
-                    : numbers().stream().noneMatch(this::seemsWell)) {
+                return;
+            }
+            boolean hasMember = seeds.isList() && count % IDLE_POLLS == 0
+                    ? order(Placement.anywhere()).stream().anyMatch(sessionRoster()::tryLearn)
+                    : numbers().stream().anyMatch(this::seemsWell);
+            if (!hasMember) {
                 allegiance.askFormerMembers();
             }
         } catch (LeaseException | IllegalStateException e) {
