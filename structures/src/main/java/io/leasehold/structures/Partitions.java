@@ -61,7 +61,7 @@ public final class Partitions {
         Balancer balancer = new Balancer(opener, progress);
         vacateAbsentSuccessors(balancer);
         balancer.nameless().forEach((node, names) -> progress.accept("node " + node + " holds parts of " + names + ", to which no name"
-                + " leads; they stay until it restarts, or is drained with --discard"));
+                + " leads; they stay until it restarts, or is drained with --discard. RemoteArena.destroy frees those of an arena"));
         opener.session().nodes().stream().filter(node -> !balancer.responds(node))
                 .forEach(node -> progress.accept("node " + node + " does not respond, so its partitions stay there"));
         balancer.balance();

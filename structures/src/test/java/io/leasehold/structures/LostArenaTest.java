@@ -3,10 +3,15 @@ package io.leasehold.structures;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.leasehold.lease.AccessDeniedException;
+import io.leasehold.lease.AccessRight;
+import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NameEntry;
 import io.leasehold.lease.NoSuchNameException;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -18,9 +23,12 @@ final class LostArenaTest {
     @AutoClose
     private final ChangingCluster cluster = new ChangingCluster();
     private int home;
+    private volatile Predicate<String> isRefused = _ -> false;
 
     @BeforeEach
     void loseTheHeader() {
+        cluster.options = cluster.options
+                .withPolicy((_, target, rights) -> !rights.contains(AccessRight.WRITE) || !isRefused.test(target.name()));
         cluster.start(0, 1, 2);
         cluster.operator(0, 1, 2).rebalance();
         Leasehold client = cluster.client(0, 1, 2);
@@ -49,6 +57,52 @@ final class LostArenaTest {
         client.destroy(unreachable);
 
         assertThat(parts()).isEmpty();
+    }
+
+    @Test
+    void aDestroyThatFailsAfterItHasFreedTheNameSaysSo_andCanBeFinished() {
+        Leasehold client = cluster.client(0, 1, 2);
+        StructureInfo unreachable = client.list().getFirst();
+        isRefused = parts()::contains;
+
+        assertRefusedHalfway(() -> client.destroy(unreachable));
+
+        isRefused = _ -> false;
+        RemoteArena.destroy(client.session(), "heap");
+        assertThat(parts()).isEmpty();
+    }
+
+    @Test
+    void aDestroyThatFailsAfterItHasFreedAPartSaysSo() {
+        cluster.start(home);
+        cluster.operator(0, 1, 2).rebalance();
+        Leasehold client = cluster.client(0, 1, 2);
+        assertThat(parts()).hasSizeGreaterThan(1);
+        isRefused = parts().getLast()::equals;
+
+        assertRefusedHalfway(() -> RemoteArena.destroy(client.session(), "heap"));
+    }
+
+    @Test
+    void aDestroyOfItsSuccessorThatFailsAtTheHeaderSaysThatPartsAreGone() {
+        cluster.start(home);
+        try (RemoteArena arena = cluster.client(0, 1, 2).arena().named("heap").open()) {
+            arena.putLong(arena.malloc(Long.BYTES), 1);
+        }
+        Leasehold client = cluster.client(0, 1, 2);
+        List<String> parts = parts();
+        AtomicBoolean hasFreed = new AtomicBoolean();
+        isRefused = name -> {
+            hasFreed.compareAndSet(false, parts.contains(name));
+            return hasFreed.get() && !parts.contains(name);
+        };
+
+        assertRefusedHalfway(() -> RemoteArena.destroy(client.session(), "heap"));
+    }
+
+    private static void assertRefusedHalfway(Runnable destroy) {
+        assertThatThrownBy(destroy::run).isInstanceOfSatisfying(AccessDeniedException.class,
+                refusal -> assertThat(refusal.effect()).isEqualTo(LeaseException.Effect.UNKNOWN));
     }
 
     @Test

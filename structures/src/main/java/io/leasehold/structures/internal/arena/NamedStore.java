@@ -64,10 +64,13 @@ public final class NamedStore implements Store<Store.Leasable> {
 
     /// Frees an arena that nobody has open, even if it is damaged or has lost parts.
     public static void destroy(Nodes nodes, String name, RandomGenerator random) {
-        try (NamedStore store = new NamedStore(nodes, name, nodes.retry(() -> nodes.all().open(name)), random)) {
+        NamedStore store = new NamedStore(nodes, name, nodes.retry(() -> nodes.all().open(name)), random);
+        try (store) {
             store.freePartsExcept(Set.of());
             nodes.retry(store.ownership::verify);
             nodes.all().freeNamed(name);
+        } catch (LeaseException e) {
+            throw e.afterPartialEffect();
         }
     }
 

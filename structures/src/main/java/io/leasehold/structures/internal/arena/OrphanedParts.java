@@ -1,10 +1,11 @@
 package io.leasehold.structures.internal.arena;
 
+import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NameEntry;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.Session;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.Map;
 
 /// Frees the parts of a named arena that has lost its header, so that no owner can free them.
@@ -26,6 +27,8 @@ final class OrphanedParts {
                 nodes.at(node).freeNamed(part);
             } catch (NoSuchNameException _) {
                 // The opener of a later arena frees them too.
+            } catch (LeaseException e) {
+                throw e.afterPartialEffect();
             }
         });
         return true;
@@ -33,7 +36,7 @@ final class OrphanedParts {
 
     private static Map<String, Integer> list(Nodes nodes, String arena) {
         Session all = nodes.retry(nodes::all);
-        Map<String, Integer> parts = new HashMap<>();
+        Map<String, Integer> parts = new LinkedHashMap<>();
         for (int node : all.nodes()) {
             try {
                 nodes.at(node).names().stream().map(NameEntry::name).filter(part -> NamedStore.isPart(part, arena, all))

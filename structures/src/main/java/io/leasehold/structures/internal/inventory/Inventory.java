@@ -52,8 +52,12 @@ public final class Inventory {
         public void destroy(Opener opener, String other) {
             opener.destroying(other, TimeLimit.DEFAULT, isHeap ? now -> now.destroyHeap(other) : now -> now.freeNamed(other));
             if (!isHeap) {
-                // It may have been the header of an arena.
-                boolean _ = ArenaType.freeOrphanedParts(opener, other);
+                try {
+                    // It may have been the header of an arena.
+                    boolean _ = ArenaType.freeOrphanedParts(opener, other);
+                } catch (LeaseException e) {
+                    throw e.afterPartialEffect();
+                }
             }
         }
     }
