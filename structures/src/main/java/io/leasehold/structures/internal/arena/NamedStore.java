@@ -19,6 +19,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Keeps an arena in named memory: a [header][Ownership] under the arena's name, and *parts* with random ids under names of their nodes.
@@ -62,6 +63,11 @@ public final class NamedStore implements Store<Store.Leasable> {
         return memory.startsWith(prefixOf(arena, session)) && ReservedNames.arenaOf(memory).equals(Optional.of(arena));
     }
 
+    /// The parts of `arena` at one of the nodes of `all`.
+    static Stream<String> partsAt(Session node, String arena, Session all) {
+        return node.names().stream().map(NameEntry::name).filter(part -> isPart(part, arena, all));
+    }
+
     /// Frees an arena that nobody has open, even if it is damaged or has lost parts.
     public static void destroy(Nodes nodes, String name, RandomGenerator random) {
         NamedStore store = new NamedStore(nodes, name, nodes.retry(() -> nodes.all().open(name)), random);
@@ -97,8 +103,7 @@ public final class NamedStore implements Store<Store.Leasable> {
         Session all = nodes.retry(nodes::all);
         for (int node : all.nodes()) {
             try {
-                List<String> garbage = nodes.at(node).names().stream().map(NameEntry::name)
-                        .filter(part -> isPart(part, name, all) && !kept.contains(part)).toList();
+                List<String> garbage = partsAt(nodes.at(node), name, all).filter(part -> !kept.contains(part)).toList();
                 if (!garbage.isEmpty()) {
                     // This comes after the listing, so the list has no part of a later owner.
                     nodes.retry(ownership::verify);

@@ -1,7 +1,6 @@
 package io.leasehold.structures.internal.arena;
 
 import io.leasehold.lease.LeaseException;
-import io.leasehold.lease.NameEntry;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.Session;
@@ -39,8 +38,7 @@ final class OrphanedParts {
         Map<String, Integer> parts = new LinkedHashMap<>();
         for (int node : all.nodes()) {
             try {
-                nodes.at(node).names().stream().map(NameEntry::name).filter(part -> NamedStore.isPart(part, arena, all))
-                        .forEach(part -> parts.put(part, node));
+                NamedStore.partsAt(nodes.at(node), arena, all).forEach(part -> parts.put(part, node));
             } catch (NodeUnavailableException | UnsupportedOperationException e) {
                 LOG.log(System.Logger.Level.DEBUG, "node " + node + " may keep parts of '" + arena + "'", e);
             }
