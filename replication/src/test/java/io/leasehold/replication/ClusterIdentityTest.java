@@ -1,12 +1,24 @@
 package io.leasehold.replication;
 
+import static io.leasehold.replication.TestCluster.LONG;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
+import com.google.common.io.MoreFiles;
+import com.google.common.io.RecursiveDeleteOption;
+import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.Leasehold;
+import io.leasehold.structures.RemoteAtomicLong;
 import io.leasehold.structures.RemoteHashMap;
 import io.leasehold.structures.StructureInfo;
+import io.leasehold.testkit.Await;
+import io.leasehold.testsupport.Relay;
+import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -38,6 +50,58 @@ final class ClusterIdentityTest {
             assertThat(first.list()).map(StructureInfo::name).containsExactly("late", "shared");
             last.list().forEach(last::destroy);
             assertThat(last.list()).isEmpty();
+        }
+    }
+
+    @Test
+    void aClientFindsAMemberWhoseReturnItHasMissed_whenNoOtherIsLeft(@TempDir Path directory) throws IOException {
+        try (TestCluster cluster = new TestCluster(directory, 2);
+                Relay toOne = new Relay(cluster.options(1).device().port());
+                Leasehold client = Leasehold.connect(cluster.addresses().getFirst() + "," + toOne.address())) {
+            Leasehold operator = cluster.connect();
+            operator.counter("visits").timeout(LONG).replicasOn(1).open().set(7);
+            operator.members().remove(0);
+            assertThat(cluster.node(0).whenEnded()).succeedsWithin(LONG);
+            cluster.stop(0);
+            Await.until(LONG, "the client hears that node 0 has left", () -> client.session().nodes().equals(List.of(1)));
+
+            toOne.cut();
+            MoreFiles.deleteRecursively(cluster.directory(0), RecursiveDeleteOption.ALLOW_INSECURE);
+            operator.members().add(0, cluster.addresses().getFirst());
+            cluster.start(0);
+            TestCluster.awaitInSync(operator, 0, 0, 1);
+            operator.members().remove(1);
+            assertThat(cluster.node(1).whenEnded()).succeedsWithin(LONG);
+
+            Await.until(LONG, "the client finds node 0", () -> catchThrowable(() -> client.members().list()) == null);
+            assertThat(client.session().nodes()).containsExactly(0);
+            assertThat(client.counter("visits").timeout(LONG).open().get()).isEqualTo(7);
+        }
+    }
+
+    @Test
+    void aStrangerAtARemovedMembersAddressDoesNotWinAClient_whileTheOthersRestart(@TempDir Path directory) throws IOException {
+        try (TestCluster cluster = new TestCluster(directory, 2)) {
+            Leasehold client = cluster.connect();
+            RemoteAtomicLong hasty = client.counter("visits").timeout(Duration.ofSeconds(5)).replicasOn(1).open();
+            hasty.set(7);
+            client.members().remove(0);
+            assertThat(cluster.node(0).whenEnded()).succeedsWithin(LONG);
+            cluster.stop(0);
+            Await.until(LONG, "the client hears that node 0 has left", () -> client.session().nodes().equals(List.of(1)));
+            long id = client.session().roster().cluster();
+            MoreFiles.deleteRecursively(cluster.directory(0), RecursiveDeleteOption.ALLOW_INSECURE);
+            cluster.start(0, cluster.addresses().subList(0, 1), InstantSource.system());
+            try (Leasehold stranger = Leasehold.connect(cluster.addresses().getFirst())) {
+                stranger.counter("visits").timeout(LONG).replicas(1).open().set(100);
+            }
+
+            cluster.stop(1);
+            assertThatThrownBy(hasty::get).isInstanceOf(NodeUnavailableException.class);
+            assertThat(client.session().roster().cluster()).isEqualTo(id);
+
+            cluster.start(1);
+            assertThat(client.counter("visits").timeout(LONG).open().get()).isEqualTo(7);
         }
     }
 }

@@ -239,4 +239,26 @@ final class ClusterIdentityTest {
         running.map("m", Codec.INT, Codec.UTF_8).recreateIfLost().open().putAll(entries("after"));
         assertThat(Map.copyOf(map(own.client(list)))).isEqualTo(entries("after"));
     }
+
+    @Test
+    void aStrangerAtADrainedNodesAddressDoesNotWinAClientThatIsCutOff() throws IOException {
+        Relay toOne = own.relay(1);
+        own.advertised.put(1, toOne);
+        own.start(0, 1);
+        own.operator(0, 1).rebalance();
+        Leasehold client = own.client(own.list(0) + "," + toOne.address());
+        map(client).putAll(entries("own"));
+        own.operator(0, 1).drain(0, false);
+        own.stop(0);
+        client.session().roster().refresh();
+        long cluster = client.session().roster().cluster();
+        other.ports.put(0, own.ports.get(0));
+        found(other, "other", 0, 1);
+
+        toOne.cut();
+
+        // The client asks at the addresses of former members every 2 s.
+        assertThat(Await.holdsWithin(Duration.ofSeconds(5), () -> client.session().roster().cluster() != cluster)).isFalse();
+        assertThat(client.session().nodes()).containsExactly(1);
+    }
 }

@@ -326,13 +326,15 @@ public final class Allegiance {
                 responses -> responses.size() >= needed, Duration.ZERO);
     }
 
-    /// A number that has left may have a new node, and all members that could have said so may have gone since. The groups of a durable
-    /// cluster are searched in their own way.
+    /// A number that has left may have a new node, and all members that could have said so may have gone since.
     void askFormerMembers() {
-        if (!members.isDurable) {
-            Map<Integer, Boolean> _ = Canvass.of(members.formerMembers().keySet().stream().limit(Election.VOTERS_MAX).toList(),
-                    this::tryLearn, _ -> false, Duration.ZERO);
-        }
+        List<EndpointAddress> former = members.formerMembers().values().stream().limit(Election.VOTERS_MAX).map(members::parse).toList();
+        Map<EndpointAddress, Verdict> _ = Canvass.of(former, at -> enquirer.ask(at, this::learnIfOwn), _ -> false, Duration.ZERO);
+    }
+
+    /// The cluster has given up this address, so another one that is found there is no candidate to succeed it.
+    private Optional<Verdict> learnIfOwn(Informant node) {
+        return !node.offers(Feature.STANDING) || node.standing().cluster() != id ? Optional.empty() : Optional.of(learnFrom(node));
     }
 
     private Optional<Boolean> tryLearn(int node) {

@@ -177,7 +177,7 @@ public final class ClusterNodes implements SessionNodes, Companions.Group {
             }
             boolean hasMember = seeds.isList() && count % IDLE_POLLS == 0
                     ? order(Placement.anywhere()).stream().anyMatch(sessionRoster()::tryLearn)
-                    : numbers().stream().anyMatch(this::seemsWell);
+                    : numbers().stream().anyMatch(node -> failures.get(node) == null && seemsWell(node));
             if (!hasMember) {
                 allegiance.askFormerMembers();
             }

@@ -1,11 +1,12 @@
 package io.leasehold.lease.internal.client.session;
 
+import static io.leasehold.lease.internal.names.Roster.REGISTRARS;
+
 import com.google.common.collect.Lists;
 import com.google.common.collect.Maps;
 import io.leasehold.lease.ClusterMember;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.internal.names.Listing;
-import io.leasehold.lease.internal.names.Roster;
 import io.leasehold.rdma.EndpointAddress;
 import java.time.Duration;
 import java.util.Collections;
@@ -31,7 +32,6 @@ import org.jspecify.annotations.Nullable;
 
 /// Which nodes a cluster has and where they are, by what the program has named or discovered, and by the nodes' rosters. Thread-safe.
 public final class KnownMembers {
-    private static final int REGISTRARS = Roster.REGISTRARS;
     /// A longer list is searched for a node only once it has proved to be out of order.
     private static final int SEARCHED_MAX = 16;
 
