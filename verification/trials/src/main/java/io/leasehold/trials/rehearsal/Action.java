@@ -51,8 +51,9 @@ enum Action {
             case BURST -> Set.of(Harm.SHORTAGE);
             case FULL_NODE, CROWD -> Set.of(Harm.SHORTAGE, Harm.OUTAGE);
             case REVOKE -> Set.of(Harm.REFUSAL, Harm.OUTAGE);
-            case DRAIN, DISCARD, REMOVE_MEMBER, DUMP_AND_RESTORE, COPY_AND_RESTORE, DESTROY, RESTART_ALL, STRANGER, INTERRUPTS, BAD_DISK,
-                    POWER_LOSS -> Set.of(Harm.OUTAGE);
+            case DRAIN, DISCARD, REMOVE_MEMBER -> Set.of(Harm.OUTAGE, Harm.FEWER_MEMBERS);
+            case DUMP_AND_RESTORE, COPY_AND_RESTORE, DESTROY, RESTART_ALL, STRANGER, INTERRUPTS, BAD_DISK, POWER_LOSS ->
+                Set.of(Harm.OUTAGE);
         };
     }
 

@@ -6,5 +6,7 @@ enum Harm {
     ONE_NODE_AWAY,
     OUTAGE,
     SHORTAGE,
-    REFUSAL
+    REFUSAL,
+    /// A new structure may want more replicas than the cluster has members left.
+    FEWER_MEMBERS
 }

@@ -193,7 +193,7 @@ abstract class Subject<H extends AutoCloseable> {
     }
 
     /// Returns whether the failure says that the handle is of no further use, and throws it unless the schedule explains it.
-    private boolean judge(RuntimeException failure, long begin) {
+    final boolean judge(RuntimeException failure, long begin) {
         boolean isExcused = switch (failure) {
             case NoSuchNameException _, NodeRestartedException _ -> !upheavals.isEmpty();
             case AccessDeniedException _ -> excuses.covers(Harm.REFUSAL, begin);
@@ -201,6 +201,8 @@ abstract class Subject<H extends AutoCloseable> {
             case LeaseExpiredException _ -> !upheavals.isEmpty() || mayBeAway(begin);
             case NodeUnavailableException _ when hasTimedCalls() && excuses.covers(Harm.ONE_NODE_AWAY, begin) -> true;
             case LeaseException _ -> timeout.compareTo(PATIENT) < 0 || mayBeAway(begin) || (replicas == 0 && !upheavals.isEmpty());
+            case IllegalArgumentException _ -> !upheavals.isEmpty() && excuses.covers(Harm.FEWER_MEMBERS, begin)
+                    && String.valueOf(failure.getMessage()).startsWith("'" + name + "' needs " + replicas + " durable nodes");
             default -> false;
         };
         if (!isExcused) {

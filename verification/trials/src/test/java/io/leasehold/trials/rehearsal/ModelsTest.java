@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.SplittableRandom;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
@@ -90,5 +91,23 @@ final class ModelsTest {
         shake(dump).complete();
         parcels.checkRest(List.of(1L, 2L), Span.now());
         assertThatThrownBy(() -> parcels.checkRest(List.of(1L), Span.now())).hasMessageContaining("lost");
+    }
+
+    @Test
+    void aDestroyedStructureMayLackMembersForItsReplicas_onlyWhileOneIsTakenOut() {
+        Excuses excuses = new Excuses();
+        Subject<?> subject =
+                new CounterSubject(new Subject.Setting("c", false, false, 2, Subject.PATIENT, excuses, new SplittableRandom(0)));
+        RuntimeException refusal = new IllegalArgumentException("'c' needs 2 durable nodes, and the cluster has 1");
+        subject.upheavals.add(shake(null));
+        Action.DESTROY.harms().forEach(excuses::begin);
+        assertThatThrownBy(() -> subject.judge(refusal, Span.now())).hasMessageContaining("does not explain");
+
+        Action.REMOVE_MEMBER.harms().forEach(excuses::begin);
+        assertThat(subject.judge(refusal, Span.now())).isFalse();
+        assertThatThrownBy(() -> subject.judge(new IllegalArgumentException("'c' has other codecs"), Span.now()))
+                .hasMessageContaining("does not explain");
+        subject.upheavals.clear();
+        assertThatThrownBy(() -> subject.judge(refusal, Span.now())).hasMessageContaining("does not explain");
     }
 }
