@@ -33,7 +33,7 @@ final class LeaderSearch {
     /// A node that has no room for a request gets part of it all the same.
     private static final long REFUSAL_PAUSE_MAX_NANOS = 100_000_000;
     private static final int ROUNDS_PER_LAYOUT = 8;
-    /// A caller that does not wait still gets time to connect.
+    /// A caller that does not wait through an outage still gets time to connect.
     private static final long IMPATIENT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private final Peers peers;
@@ -43,6 +43,8 @@ final class LeaderSearch {
     private final boolean changes;
     private final @Nullable Binding binding;
     private final Set<Integer> tried = new HashSet<>();
+    /// The nodes whose last attempt has had no response.
+    private final Set<Integer> silent = new HashSet<>();
     private long attemptNanos = ClusterClient.ATTEMPT_NANOS;
     private int node;
     private int rounds;
@@ -93,6 +95,7 @@ final class LeaderSearch {
             try {
                 int leader = request.length > UNASKED_BYTES_MAX ? askForLeader() : node;
                 Response response = leader == node ? call(request, changes) : new Response(0, new Answer.NotLeader(leader));
+                silent.remove(node);
                 switch (response.answer()) {
                     case Answer.NotLeader(int other) -> hint = other;
                     case Answer.Unsure _ -> isInDoubt = changes;
@@ -105,6 +108,7 @@ final class LeaderSearch {
                     }
                 }
             } catch (NodeUnavailableException | OutcomeUnknownException e) {
+                silent.add(node);
                 obstacle = String.valueOf(e.getMessage());
             } catch (CapacityException e) {
                 if (!Backpressure.isCauseOf(e) || deadline.isOver()) {
@@ -144,7 +148,7 @@ final class LeaderSearch {
     }
 
     private int next(int hint) {
-        if (deadline.isOver() || (!deadline.waits() && !isInDoubt && deadline.elapsedNanos() > IMPATIENT_NANOS)) {
+        if (deadline.isOver() || (!deadline.waits() && !isInDoubt && deadline.elapsedNanos() > IMPATIENT_NANOS && isOutage())) {
             String detail = suspension != null ? suspension : "no leader with a majority responded (" + obstacle + ")";
             throw isInDoubt ? inDoubt(detail, null) : deadline.unavailable(detail, null);
         }
@@ -167,6 +171,12 @@ final class LeaderSearch {
         deadline.pacing().backOff(rounds - 1, PAUSE_MIN_NANOS, PAUSE_MAX_NANOS);
         tried.clear();
         return next(-1);
+    }
+
+    /// While most of its nodes respond, a group without a leader is about to get one: it is new, or amid an election or a hand-over.
+    private boolean isOutage() {
+        List<Integer> holders = peers.holders(group);
+        return suspension != null || 2 * holders.stream().filter(silent::contains).count() >= holders.size();
     }
 
     OutcomeUnknownException inDoubt(String detail, @Nullable Throwable cause) {

@@ -13,7 +13,7 @@ import io.leasehold.structures.internal.retry.Deadline;
 
 /// The settings of a [configurable][Spec#isConfigurable] structure, which its group keeps. Thread-safe.
 public record StoredSettings(ClusterClient client, Structure structure) {
-    /// Reads them. Unless it `waits`, it fails soon if the group has no leader.
+    /// Reads them. Unless it `waits`, it fails soon if the group has no majority.
     public Spec read(boolean waits) {
         Deadline deadline = client.begin("reading the settings of '" + structure.spec().name() + "'").waiting(waits);
         Answer answer = run(Operation.Configure.NOTHING, deadline).answer();

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param what the operation, for messages
 /// @param setting see [TimeLimit]
-/// @param waits whether it waits for a leader at all, as long as it is not in doubt
+/// @param waits whether it waits for a group that has lost its majority, as long as it is not in doubt
 public record Deadline(String what, String setting, Pacing pacing, long startNanos, long timeoutNanos, boolean waits) {
     public long elapsedNanos() {
         return pacing.clock().getAsLong() - startNanos;

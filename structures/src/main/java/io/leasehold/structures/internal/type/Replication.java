@@ -35,7 +35,7 @@ public record Replication(Session session, ClusterClient client) {
         return client.onCatalogue(new Operation.Find(name), deadline).structure();
     }
 
-    /// The structure with the settings that it has now. Unless it `waits`, it fails soon if their group has no leader.
+    /// The structure with the settings that it has now. Unless it `waits`, it fails soon if their group has no majority.
     public Structure current(Structure listed, boolean waits) {
         return listed.spec().isConfigurable() ? listed.with(new StoredSettings(client.boundTo(listed), listed).read(waits)) : listed;
     }

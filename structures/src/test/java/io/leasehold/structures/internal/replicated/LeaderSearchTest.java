@@ -23,6 +23,8 @@ import java.util.UUID;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// A write looks for its leader among three scripted nodes, in simulated time.
 final class LeaderSearchTest implements Pacing {
@@ -36,6 +38,9 @@ final class LeaderSearchTest implements Pacing {
     private Duration roundTrip = Duration.ofMillis(300);
     private int leader = -1;
     private boolean isDestroyed;
+    private List<Integer> down = List.of();
+    private long electedNanos;
+    private boolean waits = true;
 
     @Override
     public LongSupplier clock() {
@@ -56,6 +61,9 @@ final class LeaderSearchTest implements Pacing {
         if (Threads.isVital()) {
             throw NodeUnavailableException.of("a search for a newer layout must not move the clock", null);
         }
+        if (down.contains(node)) {
+            throw NodeUnavailableException.of("the connection was refused", null);
+        }
         pause(Math.min(roundTrip.toNanos(), timeout.toNanos()));
         if (timeout.compareTo(roundTrip) < 0) {
             throw OutcomeUnknownException.of("its timeout passed", null);
@@ -70,12 +78,15 @@ final class LeaderSearchTest implements Pacing {
                     isDestroyed ? List.of(catalogue) : List.of(catalogue, new Answer.Progress(GROUP, leader, 1, 0, 0, NODES)));
         }
         writtenTo.add(node);
+        if (nowNanos < electedNanos) {
+            return new Answer.NotLeader(-1);
+        }
         return isDestroyed ? new Answer.Missing("it was destroyed") : node == leader ? new Answer.Value(0) : new Answer.NotLeader(leader);
     }
 
     private Answer write(int bytes) {
         Peers peers = new Peers(new Peers.Seeds(_ -> null, () -> NODES, _ -> null), this::call, clock());
-        return new LeaderSearch(peers, GROUP, 0, true, null, TimeLimit.fixed(TIMEOUT).start(this, "write"))
+        return new LeaderSearch(peers, GROUP, 0, true, null, TimeLimit.fixed(TIMEOUT).start(this, "write").waiting(waits))
                 .send(new Request.Propose(new Command(new UUID(1, 1), 1, 0, 1, new Operation.Write(0, new byte[bytes]))), LogPosition.NONE)
                 .answer();
     }
@@ -117,5 +128,27 @@ final class LeaderSearchTest implements Pacing {
     void aLongWriteLearnsThatItsGroupIsGone() {
         isDestroyed = true;
         assertThat(write(LONG_BYTES)).isInstanceOf(Answer.Missing.class);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void aCallerThatWaitsOutOutagesItselfStillGetsThroughAnElection(int nodesDown) {
+        waits = false;
+        roundTrip = Duration.ofMillis(1);
+        down = NODES.subList(0, nodesDown);
+        leader = 2;
+        electedNanos = TIMEOUT.minusMillis(200).toNanos();
+
+        assertThat(write(1)).isEqualTo(new Answer.Value(0));
+    }
+
+    @Test
+    void aCallerThatWaitsOutOutagesItselfSoonLearnsThatMostNodesAreDown() {
+        waits = false;
+        roundTrip = Duration.ofMillis(1);
+        down = List.of(0, 1);
+
+        assertThatThrownBy(() -> write(1)).isInstanceOf(NodeUnavailableException.class);
+        assertThat(Duration.ofNanos(nowNanos)).isBetween(Duration.ofMillis(500), Duration.ofMillis(600));
     }
 }
