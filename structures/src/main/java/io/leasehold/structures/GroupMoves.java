@@ -98,8 +98,19 @@ public final class GroupMoves {
 
     /// Throws what [#drain] would before its first change.
     public void checkDrain(int node) {
-        if (!hasLeft(node)) {
-            MovePlan _ = plan(Set.of(node));
+        unlessLeft(node, () -> plan(Set.of(node)));
+    }
+
+    /// An earlier removal may end during the step, which then finds no such member.
+    private void unlessLeft(int node, Runnable step) {
+        try {
+            if (!hasLeft(node)) {
+                step.run();
+            }
+        } catch (IllegalArgumentException e) {
+            if (!hasLeft(node)) {
+                throw e;
+            }
         }
     }
 
@@ -109,8 +120,8 @@ public final class GroupMoves {
     /// @throws IllegalStateException if a member may be of 0.2.0, or a group would lack a replica or a majority, or does in the end
     public void drain(int node) {
         Optional<Layout.Member> member = members.layout().member(node);
-        if (!hasLeft(node) && member.filter(Layout.Member::isLeaving).isEmpty()) {
-            carryOut(Set.of(node));
+        if (member.filter(Layout.Member::isLeaving).isEmpty()) {
+            unlessLeft(node, () -> carryOut(Set.of(node)));
             // The removal moves what was created meanwhile, but would not refuse to leave that short of a replica.
             checkDrain(node);
         }
